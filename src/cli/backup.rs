@@ -1,5 +1,6 @@
 //! `holdall backup`: makes, lists, verifies and restores backups. A server makes them; the other commands need none.
 
+use std::path::Path;
 use std::path::PathBuf;
 
 use anyhow::Context as _;
@@ -9,6 +10,7 @@ use clap::Args;
 use clap::Subcommand;
 use zeroize::Zeroizing;
 
+use super::input_output::confirm;
 use super::input_output::read_file;
 use super::input_output::show_progress;
 use super::remote::AdminClient;
@@ -27,6 +29,7 @@ use holdall_core::sys::timer;
 use holdall_front::api::admin::recovery::wire::BackupDocument;
 use holdall_front::api::admin::recovery::wire::BackupPlanDocument;
 use holdall_front::api::admin::recovery::wire::BackupPlanList;
+use holdall_front::api::admin::recovery::wire::KeptPeriods;
 use holdall_front::api::admin::recovery::wire::NewBackup;
 use holdall_front::api::admin::recovery::wire::NewBucketRestore;
 use holdall_store::recovery::RecoveryError;
@@ -92,10 +95,12 @@ enum BackupCommand {
         /// Delete all but this many backups after each new one [default: keep all]
         #[arg(long, value_name = "N")]
         keep: Option<u32>,
+        #[command(flatten)]
+        periods: PeriodArgs,
         /// Do not read each new file back to compare it
         #[arg(long)]
         no_read_back: bool,
-        /// Continue the backups of another deployment, which this one replaces
+        /// Continue the backups of another deployment or of a later state, which this one replaces; or begin on a new disk at a known path
         #[arg(long)]
         take_over: bool,
     },
@@ -122,12 +127,40 @@ enum BackupCommand {
         after_help = "Examples:\n  holdall backup restore /mnt/backup /mnt/disk{1...4}\n  holdall backup restore /mnt/backup --bucket photos --into photos-old"
     )]
     Restore(BackupRestoreArgs),
+    /// Delete backups. The next backup to the target frees their space before it writes
+    #[command(after_help = "Examples:\n  holdall backup delete /mnt/backup --id 20260501T143000-000Z")]
+    Delete {
+        /// Folder or URL
+        target: String,
+        /// Id of a backup; can be repeated
+        #[arg(long, required = true)]
+        id: Vec<String>,
+        /// Do not ask for confirmation
+        #[arg(long)]
+        yes: bool,
+    },
     /// Stop the schedule of a target, and let the server forget its keys. The backups stay
     #[command(after_help = "Examples:\n  holdall backup forget /mnt/backup")]
     Forget {
         /// Folder or URL
         target: String,
     },
+}
+
+#[derive(Args, Clone, Copy)]
+struct PeriodArgs {
+    /// Keep the newest backup of each of the last N hours that have one; 0 removes the rule
+    #[arg(long = "keep-hourly", value_name = "N")]
+    hourly: Option<u32>,
+    /// Keep the newest backup of each of the last N days that have one; 0 removes the rule
+    #[arg(long = "keep-daily", value_name = "N")]
+    daily: Option<u32>,
+    /// Keep the newest backup of each of the last N weeks that have one; 0 removes the rule
+    #[arg(long = "keep-weekly", value_name = "N")]
+    weekly: Option<u32>,
+    /// Keep the newest backup of each of the last N months that have one; 0 removes the rule
+    #[arg(long = "keep-monthly", value_name = "N")]
+    monthly: Option<u32>,
 }
 
 #[derive(Args)]
@@ -191,7 +224,8 @@ fn location(text: &str) -> anyhow::Result<String> {
 pub(super) fn run(args: &BackupArgs) -> anyhow::Result<()> {
     let remote = || AdminClient::new(&args.remote);
     match &args.command {
-        BackupCommand::Create { target, every, keep, no_read_back, take_over } => {
+        BackupCommand::Create { target, every, keep, periods, no_read_back, take_over } => {
+            let PeriodArgs { hourly, daily, weekly, monthly } = *periods;
             let (target, every) = (args.target(target)?, every.clone());
             create(
                 &mut remote()?,
@@ -200,6 +234,7 @@ pub(super) fn run(args: &BackupArgs) -> anyhow::Result<()> {
                     target,
                     every,
                     keep: *keep,
+                    keep_periods: KeptPeriods { hourly, daily, weekly, monthly },
                     skip_read_back: *no_read_back,
                     take_over: *take_over,
                 },
@@ -225,6 +260,7 @@ pub(super) fn run(args: &BackupArgs) -> anyhow::Result<()> {
             follow(&mut remote, &args.remote, started, None)
         }
         BackupCommand::Restore(restore) => restore_all(&args.target(&restore.target)?, &args.remote, restore),
+        BackupCommand::Delete { target, id, yes } => delete(&args.target(target)?, &args.remote, id, *yes),
         BackupCommand::Forget { target } => {
             remote()?.delete(&format!("/admin/v1/backups/{}", BackupPlan::id_of(&location(target)?)), "")?;
             args.remote
@@ -260,9 +296,48 @@ fn create(remote: &mut AdminClient, options: &RemoteArgs, request: &NewBackup) -
         human::size(backup.written_bytes)
     ));
     archive_note(backup).into_iter().for_each(|note| text.push(note));
-    plan.keep.iter().for_each(|keep| text.push(format_args!("Only the newest {keep} are kept.")));
+    retention(&plan).iter().for_each(|keep| text.push(format_args!("Only the newest {keep} are kept.")));
     plan.next.iter().for_each(|next| text.push(format_args!("The next one is due at {next}.")));
+    if plan.target.starts_with('/')
+        && Path::new(&plan.target).join("backups").join(&backup.id).try_exists().is_ok_and(|exists| !exists)
+    {
+        say_aside!(
+            "holdall: warning: this command cannot see the backup. The server has another machine, a container or a private /tmp; check that its folder {} is permanent",
+            plan.target
+        );
+    }
     options.print(&plan, text)
+}
+
+/// Describes the backups that a plan keeps, unless it keeps all.
+fn retention(plan: &BackupPlanDocument) -> Option<String> {
+    let counts = [plan.keep].into_iter().chain(plan.keep_periods.counts());
+    let rules = counts
+        .zip(["", " hourly", " daily", " weekly", " monthly"])
+        .filter_map(|(count, kind)| Some(format!("{}{kind}", count?)));
+    rules.reduce(|all, rule| format!("{all}, {rule}"))
+}
+
+fn delete(target: &BackupTarget, options: &RemoteArgs, ids: &[String], yes: bool) -> anyhow::Result<()> {
+    let all = with_repository(target, async |repository| repository.backup_ids().await)?;
+    if let Some(id) = ids.iter().find(|id| !all.contains(id)) {
+        bail!(
+            "there is no backup {id:?}, so nothing was deleted; `holdall backup list {}` shows the ids",
+            target.location
+        );
+    }
+    let left = all.iter().filter(|id| !ids.contains(id)).count();
+    let deleted = human::count((all.len() - left) as u64, "backup", "backups");
+    confirm(
+        yes,
+        "delete",
+        &format!("This deletes {deleted} in {}, and leaves {left}. That cannot be undone.", target.location),
+    )?;
+    with_repository(target, async |repository| repository.delete_backups(ids).await)?;
+    options.print(
+        &serde_json::json!({ "deleted": ids }),
+        format!("Deleted {deleted}. The next backup to this target frees the space."),
+    )
 }
 
 /// Opens a target in this process, and runs `work` on it.
@@ -285,7 +360,14 @@ fn list(target: &BackupTarget, options: &RemoteArgs) -> anyhow::Result<()> {
     with_repository(target, async |repository| {
         for id in repository.backup_ids().await? {
             match repository.manifest(Some(&id)).await {
-                Ok(manifest) => backups.push(manifest.summary.into()),
+                Ok(manifest) => {
+                    if manifest.omitted_parts() > 0 {
+                        say_aside!(
+                            "holdall: the backup {id} omits objects that the server could not read; `holdall backup verify` names them"
+                        );
+                    }
+                    backups.push(manifest.summary.into());
+                }
                 Err(error @ RecoveryError::Damaged { .. }) => damaged.push(error.to_string()),
                 Err(error) => return Err(error),
             }
@@ -329,7 +411,8 @@ fn verify(
     })?;
     let mut text = Lines::default();
     findings.problems.iter().for_each(|problem| text.push(problem));
-    if findings.damaged == 0 {
+    findings.omitted.iter().for_each(|object| text.push(format_args!("the server could not read {object}")));
+    if findings.damaged == 0 && findings.omitted.is_empty() {
         text.push(format_args!(
             "The backup {} is sound: {}. {} were read.",
             backup.id,
@@ -348,6 +431,11 @@ fn verify(
         "the backup {} has {}. {advice}",
         backup.id,
         human::count(findings.damaged, "bad file", "bad files")
+    );
+    ensure!(
+        findings.omitted.is_empty(),
+        "the backup {} omits objects. A restore with --skip-damaged brings back all others",
+        backup.id
     );
     Ok(())
 }
@@ -404,13 +492,7 @@ pub(super) fn plan_table(plans: &[BackupPlanDocument]) -> Lines {
         let state =
             plan.error.clone().unwrap_or_else(|| if plan.requested { "running" } else { "ok" }.to_owned());
         let last = plan.last.as_ref().map(|last| last.time.clone());
-        vec![
-            plan.target.clone(),
-            or_dash(plan.every.clone()),
-            or_dash(plan.keep.map(|keep| keep.to_string())),
-            or_dash(last),
-            state,
-        ]
+        vec![plan.target.clone(), or_dash(plan.every.clone()), or_dash(retention(plan)), or_dash(last), state]
     };
     human::table(
         &["BACKUP TARGET", "EVERY", "KEEP", "LAST", "STATE"],

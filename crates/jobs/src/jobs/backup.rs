@@ -40,16 +40,19 @@ impl BackupJob {
 
     async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
         let (plans, now) = (self.store.backups().plans().await?, self.store.now());
-        let first = plans.iter().filter_map(|plan| Some((plan.next()?, plan))).min_by_key(|(next, _)| *next);
+        let first = plans
+            .iter()
+            .filter_map(|plan| Some((plan.due_in(now)?, plan)))
+            .min_by_key(|(wait, plan)| (*wait, plan.next().filter(|next| *next <= now)));
         match first {
-            Some((next, plan)) if next <= now || plan.requested.is_some() => {
+            Some((Duration::ZERO, plan)) => {
                 control.begin(Progress::default());
                 self.store.backups().run(plan, &CountingThrottle(control)).await?;
                 crate::recovery::update_metrics(&self.store).await?;
                 Ok(Step::Busy)
             }
             _ => {
-                self.pause = first.map_or(PAUSE_MAX, |(next, _)| next.since(now).min(PAUSE_MAX));
+                self.pause = first.map_or(PAUSE_MAX, |(wait, _)| wait.min(PAUSE_MAX));
                 Ok(Step::Idle)
             }
         }

@@ -96,6 +96,12 @@ impl BucketClient {
         Self { rate_min: BACKUP_RATE_MIN, ..Self::new(bucket, clock) }
     }
 
+    /// Returns the name of the bucket and the prefix of all keys.
+    #[doc(hidden)]
+    pub fn location(&self) -> (&str, &str) {
+        (&self.bucket, &self.prefix)
+    }
+
     /// Sends objects with their MD5.
     #[must_use]
     pub fn with_md5(self) -> Self {

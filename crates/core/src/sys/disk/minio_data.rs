@@ -10,12 +10,17 @@ pub const MINIO: &str = ".minio.sys";
 /// Returns the directory of MinIO that contains a path, which need not exist. MinIO takes everything in there for buckets. The path
 /// counts as it is written, and with its symbolic links resolved.
 pub fn minio_data_around(path: &Path) -> Option<PathBuf> {
-    let resolved = path.ancestors().find_map(|existing| {
-        Some(std::fs::canonicalize(existing).ok()?.join(path.strip_prefix(existing).ok()?))
-    });
+    let resolved = resolve_links(path);
     let written = Some(path).filter(|path| path.components().all(|part| part != Component::ParentDir));
     let mut above = written.into_iter().chain(resolved.as_deref()).flat_map(|path| path.ancestors().skip(1));
     above.find(|directory| directory.join(MINIO).is_dir()).map(Path::to_owned)
+}
+
+/// Resolves the symbolic links in a path whose end need not exist.
+pub fn resolve_links(path: &Path) -> Option<PathBuf> {
+    path.ancestors().find_map(|existing| {
+        Some(std::fs::canonicalize(existing).ok()?.join(path.strip_prefix(existing).ok()?))
+    })
 }
 
 /// Returns the danger for a volume inside a directory of MinIO.

@@ -30,6 +30,7 @@ pub use log_file::LogFile;
 pub use minio_data::MINIO;
 pub use minio_data::danger_inside;
 pub use minio_data::minio_data_around;
+pub use minio_data::resolve_links;
 pub use private::create_private_file;
 pub use private::is_readable_by_others;
 pub use private::read_private_file;

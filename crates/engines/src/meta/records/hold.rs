@@ -6,7 +6,7 @@ use serde::Serialize;
 use super::Record;
 use crate::base::Timestamp;
 
-/// The holds of a deployment, at most one for each kind of cause.
+/// The holds of a deployment, one for each cause.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JobHolds(pub Vec<JobHold>);
 

@@ -12,7 +12,7 @@ use crate::base::Timestamp;
 use crate::s3::date;
 
 /// The backups to one target.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackupPlan {
     /// Folder or URL, without secrets.
     pub name: String,
@@ -20,7 +20,7 @@ pub struct BackupPlan {
     pub target: Vec<u8>,
     /// Time between two backups. `None` if they are only made on request.
     pub every: Option<Duration>,
-    /// Number of backups that stay. `None` keeps all.
+    /// Number of newest backups that stay. Without it and without `periods`, all stay.
     pub keep: Option<u32>,
     /// `true` if each new file is read again.
     pub reads_back: bool,
@@ -28,13 +28,27 @@ pub struct BackupPlan {
     pub requested: Option<Timestamp>,
     /// Time at which the plan was created.
     pub created: Timestamp,
-    /// The last complete backup.
+    /// The last backup.
     pub last: Option<BackupSummary>,
     /// Time and reason of a failure since then.
     pub failure: Option<(Timestamp, String)>,
+    /// Numbers of hours, days, weeks and months whose newest backup stays too.
+    pub periods: [u32; 4],
+    /// Id of the repository that the last request has found at the target.
+    pub repository: String,
+    /// Description of the objects that the last backup could not read.
+    pub omission: Option<String>,
+    /// No backup in the target is earlier than the first time. None that has begun is later than the second.
+    pub span: (Timestamp, Timestamp),
 }
 
-impl Record for BackupPlan {}
+impl Record for BackupPlan {
+    const FORMAT: u8 = 2;
+
+    fn added_since(format: u8) -> usize {
+        if format < 2 { 8 } else { 0 }
+    }
+}
 
 /// The figures of a complete backup.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -135,6 +149,25 @@ impl BackupPlan {
         self.requested.or(scheduled)
     }
 
+    /// Returns the time until the next backup. One is due at once if the dates of the plan are from a clock that was ahead.
+    pub fn due_in(&self, now: Timestamp) -> Option<Duration> {
+        let wait = self.next()?.since(now);
+        let is_plausible =
+            self.requested.is_none() && self.every.is_some_and(|every| wait <= every + RETRY_MAX);
+        Some(if is_plausible { wait } else { Duration::ZERO })
+    }
+
+    /// Returns whether a backup in the target may be from between two times.
+    pub fn may_have_backup_between(&self, from: Timestamp, to: Timestamp) -> bool {
+        let newest = self.last.as_ref().map_or(self.span.1, |last| last.time.max(self.span.1));
+        newest != Timestamp::default() && from <= newest && self.span.0 <= to
+    }
+
+    /// Returns why the last attempt has not made a complete backup.
+    pub fn error(&self) -> Option<&String> {
+        self.failure.as_ref().map(|(_, reason)| reason).or(self.omission.as_ref())
+    }
+
     /// Returns whether a backup of this time is the first one of its schedule in a week. Backups share their files, so only a
     /// verification finds out that an old one is damaged.
     pub fn is_verification_due(&self, time: Timestamp) -> bool {
@@ -147,11 +180,11 @@ impl BackupPlan {
     /// Returns the reason why the backups of this plan cannot be relied on.
     pub fn problem(&self, now: Timestamp) -> Option<String> {
         let (every, name) = (self.every?, &self.name);
-        if let Some((_, reason)) = &self.failure {
+        if let Some(reason) = self.error() {
             return Some(format!("the last backup to {name} has failed: {reason}"));
         }
         let last = self.last.as_ref()?.time;
-        let is_late = now.since(last) > (every * 2).max(RETRY_MAX);
+        let is_late = now.distance(last) > (every * 2).max(RETRY_MAX);
         is_late.then(|| {
             format!("the last backup to {name} is from {}, so the schedule is not kept", date::iso(last))
         })

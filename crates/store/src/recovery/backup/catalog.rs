@@ -3,17 +3,22 @@
 //! Rows are in packs, which many backups share. A segment is a range of keys in one column family. It names the packs with
 //! its rows, each with a bitmap of the rows that this backup has. So a deleted row costs one bit, and a new row its bytes.
 
+use std::collections::BTreeSet;
+
 use serde::Deserialize;
 use serde::Serialize;
 
 use super::repository::damaged;
 use crate::base::BlobId;
+use crate::base::Timestamp;
 use crate::meta::ColumnFamily;
 use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::records::BackupSummary;
+use crate::meta::records::FencingToken;
 use crate::recovery::RecoveryError;
 use crate::recovery::backup::repository::Repository;
+use crate::s3::date;
 
 /// Folder of the manifests.
 pub(super) const MANIFESTS: &str = "backups";
@@ -29,8 +34,8 @@ pub(super) const CHECKPOINT: &str = "checkpoint";
 /// Maximum number of segments in a page.
 const PAGE_SEGMENTS: usize = 256;
 
-/// The root of a complete backup.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+/// The root of a backup.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct BackupManifest {
     pub summary: BackupSummary,
     /// The files with the segments, in order.
@@ -42,6 +47,49 @@ pub struct BackupManifest {
     pub stored_master_key: Vec<u8>,
     /// The file with the root credentials, sealed with the master key, if the server had generated them.
     pub generated_root: Option<Vec<u8>>,
+    #[serde(deserialize_with = "default_at_end")]
+    pub(super) origin: BackupOrigin,
+}
+
+/// The place of a backup in history, and its gaps. Manifests before format 14 end without it.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(super) struct BackupOrigin {
+    /// Id of the deployment.
+    pub(super) deployment: String,
+    pub(super) token: FencingToken,
+    /// If the schedule has repeated a failed attempt: the time of the first backup in the same interval.
+    pub(super) repeats: Option<Timestamp>,
+    /// Blobs that rows reference, but that the server could not read.
+    pub(super) omitted: BTreeSet<BlobId>,
+}
+
+/// The checksum of the file was verified, so an error can only mean that the field is absent.
+fn default_at_end<'de, D: serde::Deserializer<'de>>(input: D) -> Result<BackupOrigin, D::Error> {
+    Ok(BackupOrigin::deserialize(input).unwrap_or_default())
+}
+
+impl BackupManifest {
+    /// Returns the number of parts that the server could not read for this backup.
+    pub fn omitted_parts(&self) -> u64 {
+        self.origin.omitted.len() as u64
+    }
+
+    /// Returns a time that this backup shares only with its repetitions.
+    pub(super) fn interval(&self) -> Timestamp {
+        self.origin.repeats.unwrap_or(self.summary.time)
+    }
+}
+
+/// Returns the id of a backup. It sorts after the newest one, also if that is from a clock that was ahead.
+pub(super) fn next_id(newest: &str, time: Timestamp) -> String {
+    let id = date::iso(time).replace(['-', ':'], "").replace('.', "-");
+    if id.as_str() > newest {
+        return id;
+    }
+    let mut fields = newest.split('_');
+    let (base, count) =
+        (fields.next().unwrap_or_default(), fields.next().and_then(|count| count.parse::<u32>().ok()));
+    format!("{base}_{:08}_{id}", count.unwrap_or(0).saturating_add(1))
 }
 
 /// The rows after the previous segment of the same column family, up to and including `last`.
@@ -120,6 +168,17 @@ impl Repository {
                 None => "the target has no complete backup; the first one has not ended".to_owned(),
             })),
         }
+    }
+
+    /// Returns the newest manifest that is not damaged, or an empty one.
+    pub(super) async fn newest_sound_manifest(&self) -> Result<BackupManifest, RecoveryError> {
+        for id in self.backup_ids().await?.iter().rev() {
+            match self.get(&format!("{MANIFESTS}/{id}")).await {
+                Err(RecoveryError::Damaged { .. }) => {}
+                manifest => return manifest,
+            }
+        }
+        Ok(BackupManifest::default())
     }
 
     /// Reads the segments in these pages.

@@ -8,10 +8,12 @@
 
 use std::time::Duration;
 
+use super::catalog::BackupOrigin;
 use super::catalog::CHECKPOINT;
 use super::catalog::MANIFESTS;
 use super::catalog::RowSegment;
 use super::catalog::families;
+use super::catalog::next_id;
 use super::parts::PartCopier;
 use super::parts::referenced_by;
 use super::segments::SegmentWriter;
@@ -23,6 +25,7 @@ use crate::meta::keys;
 use crate::meta::keys::CopyKind;
 use crate::meta::keys::SystemRow;
 use crate::meta::records;
+use crate::meta::records::BackupPlan;
 use crate::meta::records::BackupSummary;
 use crate::meta::records::Cursor;
 use crate::recovery::RecoveryError;
@@ -31,11 +34,13 @@ use crate::recovery::backup::catalog::BackupManifest;
 use crate::recovery::backup::repository::Repository;
 use crate::recovery::copier::snapshot::Snapshot;
 use crate::recovery::refuse;
-use crate::s3::date;
 use crate::store::Error;
 use crate::store::Throttle;
 use crate::sys::failpoint::failpoint;
 use crate::sys::timer;
+
+/// Unreadable objects that the error of a backup names. A verification names more.
+const NAMED_MAX: usize = 3;
 
 /// References read at once.
 const BATCH: usize = 1000;
@@ -45,12 +50,14 @@ const ROUND_MAX: Duration = Duration::from_secs(30);
 const ROUNDS_MAX: usize = 5;
 
 impl Backups<'_> {
-    /// Makes a backup. Also returns whether it has continued an earlier attempt.
+    /// Makes a backup with this origin. Parts that cannot be read are left out, and the manifest names them.
     pub(super) async fn create<P: Throttle>(
         self,
+        plan: &BackupPlan,
         repository: &Repository,
+        origin: BackupOrigin,
         throttle: &P,
-    ) -> Result<(BackupSummary, bool), RecoveryError> {
+    ) -> Result<BackupManifest, RecoveryError> {
         for _ in 0..ROUNDS_MAX {
             let begun = timer::now();
             self.copy_current_parts(repository, throttle).await?;
@@ -64,7 +71,12 @@ impl Backups<'_> {
         // In shared mode, the reclaim delay protects the parts of the snapshot.
         let mut protection = Some(self.store.guards.active_reads.enter(self.store.metadata.newest_commit()));
         let (snapshot, time) = (Snapshot::of(self.store).await?, self.store.clock.now());
-        let mut manifest = self.new_manifest(&snapshot, repository, time).await?;
+        let mut manifest = self.new_manifest(&snapshot, repository, time, origin).await?;
+        // From here on, the archive keeps what the snapshot references.
+        self.change(&plan.name, |plan| {
+            plan.map(|plan| BackupPlan { span: (plan.span.0.min(time), plan.span.1.max(time)), ..plan })
+        })
+        .await?;
         let mut parts = PartCopier::new(self.store, repository);
         for family in families() {
             let mut after = Some(keys::all(family));
@@ -72,8 +84,13 @@ impl Backups<'_> {
                 let begun = timer::now();
                 let page = snapshot.rows_after(&start).await?;
                 after = page.rows.last().filter(|_| !page.is_last).map(|last| last.key.clone());
-                if let Some((blob, error)) = parts.copy(&referenced_by(&page.rows), throttle).await?.pop() {
-                    return self.refuse_unread(blob, &error).await;
+                for (blob, error) in parts.copy(&referenced_by(&page.rows), throttle).await? {
+                    if !self.store.maintenance().is_referenced(blob).await? {
+                        return refuse(format!(
+                            "a part was deleted before it was copied; try again ({error})"
+                        ));
+                    }
+                    manifest.origin.omitted.insert(blob);
                 }
                 let bytes = page.rows.iter().map(|row| row.length() as u64).sum();
                 for row in page.rows.into_iter().filter(|row| CopyKind::Backup.selects(&row.key)) {
@@ -87,12 +104,16 @@ impl Backups<'_> {
         drop(snapshot);
         manifest.pages = repository.put_segments(&writer.finish().await?).await?;
         (manifest.summary.written, manifest.summary.read) = repository.transferred();
-        let summary = manifest.summary.clone();
+        // A clone with the same schedule may have ended its backup first, and deleted files of this one.
+        self.check_token(repository, &plan.name).await?;
         failpoint!("store::backup::before_manifest");
-        repository.put(&format!("{MANIFESTS}/{}", summary.id), manifest).await?;
+        repository.put(&format!("{MANIFESTS}/{}", manifest.summary.id), manifest.clone()).await?;
         failpoint!("store::backup::after_manifest");
+        if was_resumed {
+            repository.note_garbage().await?;
+        }
         repository.files.delete(CHECKPOINT).await?;
-        Ok((summary, was_resumed))
+        Ok(manifest)
     }
 
     /// Copies the parts that rows reference now. One that cannot be read may be deleted by the time of the snapshot.
@@ -115,6 +136,7 @@ impl Backups<'_> {
         snapshot: &Snapshot,
         repository: &Repository,
         time: Timestamp,
+        origin: BackupOrigin,
     ) -> Result<BackupManifest, RecoveryError> {
         let (keys, row) = (self.store.recovery_keys()?, SystemRow::MasterKey.row());
         let master_key = snapshot
@@ -123,32 +145,25 @@ impl Backups<'_> {
             .remove(&row)
             .map(|row| row.decode::<Cursor>())
             .transpose()?;
-        // Ids are in the order of the backups, even if the clock was set back.
-        let id_at = |time: Timestamp| date::iso(time).replace(['-', ':'], "").replace('.', "-");
-        let newest = repository.backup_ids().await?.pop().unwrap_or_default();
-        if id_at(time) <= newest {
-            return refuse(format!(
-                "the target has the backup {newest}, which is not older than now; check the clock"
-            ));
-        }
+        let id = next_id(&repository.backup_ids().await?.pop().unwrap_or_default(), time);
         Ok(BackupManifest {
-            summary: BackupSummary { id: id_at(time), time, ..BackupSummary::default() },
+            summary: BackupSummary { id, time, ..BackupSummary::default() },
             pages: Vec::new(),
             sequencer: self.store.job_state().last_sequencer().await?,
             key_fingerprint: keys.fingerprint,
             stored_master_key: master_key.map(|row| row.record.position).unwrap_or_default(),
             generated_root: keys.generated_root.clone(),
+            origin,
         })
     }
 
-    /// Fails a backup that would lack a part, and names its object.
-    async fn refuse_unread<T>(self, blob: BlobId, error: &Error) -> Result<T, RecoveryError> {
-        match self.store.maintenance().owners_of(&[blob]).await?.first() {
-            Some(owner) => {
-                refuse(format!("{owner}. Repair or delete it; a backup without it would be incomplete"))
-            }
-            None => refuse(format!("a part was deleted before it was copied; try again ({error})")),
-        }
+    /// Describes the parts that a backup lacks, with the first of their objects.
+    pub(super) async fn describe_omission(self, manifest: &BackupManifest) -> Result<Option<String>, Error> {
+        let first = Vec::from_iter(manifest.origin.omitted.iter().copied().take(NAMED_MAX));
+        let owners = self.store.maintenance().owners_of(&first).await?;
+        let named: String = owners.iter().take(NAMED_MAX).map(|owner| format!("; {owner}")).collect();
+        let (id, count) = (&manifest.summary.id, manifest.omitted_parts());
+        Ok((count > 0).then(|| format!("the backup {id} has all data except for {count} of the parts, which the server cannot read{named}")))
     }
 }
 

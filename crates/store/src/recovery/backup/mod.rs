@@ -5,14 +5,15 @@
 //! ```
 //!
 //! `target` and `repository` are the files, `catalog` and `segments` the rows in them, and `parts` the part files. `create`,
-//! `prune`, `verify`, `restore_all` and `restore_bucket` are the operations. This file has the plans, which the job `backup`
-//! follows. `docs/format.md` describes the bytes.
+//! `prune`, `verify`, `restore_all` and `restore_bucket` are the operations. `admission` and `retention` decide which backups are
+//! made and kept. This file has the plans, which the job `backup` follows. `docs/format.md` describes the bytes.
 //!
 //! Invariants:
-//! - The manifest is written last. A backup without it does not exist, and one with it has all its files.
+//! - The manifest is written last. A backup without it does not exist, and one with it has all files but those that it names as omitted.
 //! - Files never change, and each has a checksum that includes its name. A file that fails it is never used.
 //! - A file is deleted only after every manifest that names it.
 
+mod admission;
 pub(crate) mod catalog;
 mod create;
 mod parts;
@@ -20,11 +21,11 @@ mod prune;
 pub mod repository;
 mod restore_all;
 mod restore_bucket;
+mod retention;
 mod segments;
 pub mod target;
 pub mod verify;
 
-use std::path::Path;
 use std::time::Duration;
 
 use zeroize::Zeroizing;
@@ -55,8 +56,10 @@ pub struct Backups<'a> {
 pub struct BackupOptions {
     pub every: Option<Duration>,
     pub keep: Option<u32>,
+    /// Numbers of hours, days, weeks and months with a backup that stays.
+    pub periods: [Option<u32>; 4],
     pub reads_back: bool,
-    /// `true` if the target may have backups of another deployment.
+    /// `true` if the target may have backups of another deployment or of a later state, or may have lost all.
     pub takes_over: bool,
 }
 
@@ -76,33 +79,27 @@ impl Backups<'_> {
         options: BackupOptions,
     ) -> Result<BackupPlan, RecoveryError> {
         let (name, plans) = (&target.location, self.plans().await?);
-        if plans.len() >= PLANS_MAX && plans.iter().all(|plan| plan.name != *name) {
+        let is_known = plans.iter().any(|plan| plan.name == *name);
+        if plans.len() >= PLANS_MAX && !is_known {
             return refuse(format!(
                 "there are {PLANS_MAX} targets already; remove one with `holdall backup forget`"
             ));
         }
-        let volumes = self.store.volumes().list();
-        if let Some(volume) = volumes.iter().find(|volume| Path::new(name).starts_with(&volume.path)) {
-            return refuse(format!(
-                "{name} is inside the volume {}, and would be lost with it",
-                volume.path.display()
-            ));
-        }
-        let repository = Repository::open_or_create(target, &self.store.machine()).await?;
-        repository.claim(&self.deployment().await?, options.takes_over).await?;
+        let repository = self.claim_target(target, is_known, options.takes_over).await?;
         let (sealed, now) = (self.seal(target)?, self.store.clock.now());
         let change = |old: Option<BackupPlan>| {
-            let (every, keep) = old.as_ref().map_or((None, None), |old| (old.every, old.keep));
+            let old = old.unwrap_or_else(|| BackupPlan { created: now, ..BackupPlan::default() });
             Some(BackupPlan {
                 name: name.clone(),
                 target: sealed.clone(),
-                every: options.every.or(every),
-                keep: options.keep.or(keep),
+                every: options.every.or(old.every),
+                keep: options.keep.or(old.keep),
+                periods: std::array::from_fn(|kind| options.periods[kind].unwrap_or(old.periods[kind])),
                 reads_back: options.reads_back,
                 requested: Some(now),
-                created: old.as_ref().map_or(now, |old| old.created),
-                last: old.and_then(|old| old.last),
+                repository: repository.salt.clone(),
                 failure: None,
+                ..old
             })
         };
         self.change(name, change).await?.ok_or_else(|| RecoveryError::Unknown(name.clone()))
@@ -119,46 +116,50 @@ impl Backups<'_> {
 
     /// Makes the next backup of a plan, deletes old ones, and records the result in the plan.
     pub async fn run<P: Throttle>(self, plan: &BackupPlan, throttle: &P) -> Result<(), Error> {
-        let backup = async {
-            // Its backups would push out those with newer data.
-            if self.store.role().is_retired() {
-                return refuse("this site is retired; make backups on the site that has taken over");
-            }
-            let repository = Repository::open(&self.unseal(&plan.target)?, &self.store.machine()).await?;
-            let repository = repository.reading_back(plan.reads_back);
-            repository.check_owner(&self.deployment().await?).await?;
-            repository.raise_format().await?;
-            repository.remove_known_damage().await?;
-            let (summary, was_resumed) = self.create(&repository, throttle).await?;
-            // Older backups stay while the new one is damaged.
-            if plan.is_verification_due(summary.time) {
-                repository.verify_and_remove(&summary.id).await?;
-            }
-            Ok::<_, RecoveryError>((repository.prune(plan.keep, was_resumed).await.err(), summary))
-        };
-        let (summary, failure) = match backup.await {
-            Ok((pruning, summary)) => {
-                (Some(summary), pruning.map(|error| format!("old backups were not deleted: {error}")))
-            }
-            Err(error) => (None, Some(error.to_string())),
-        };
-        match &failure {
+        let mut after = BackupPlan { failure: None, ..plan.clone() };
+        if let Err(error) = self.attempt(&mut after, throttle).await {
+            after.failure = Some((self.store.clock.now(), error.to_string()));
+        }
+        match after.error() {
             Some(reason) => tracing::warn!(target = plan.name, reason, "a backup has failed"),
             None => tracing::info!(target = plan.name, "a backup is complete"),
         }
-        let failure = failure.map(|reason| (self.store.clock.now(), reason));
         let record = |now: Option<BackupPlan>| {
-            let now = now?;
+            let (now, BackupPlan { last, failure, omission, span, .. }) = (now?, after.clone());
             // A request that came during the backup wants a later moment.
             let requested = now.requested.filter(|requested| Some(*requested) != plan.requested);
-            Some(BackupPlan {
-                requested,
-                last: summary.clone().or(now.last),
-                failure: failure.clone(),
-                ..now
-            })
+            let span = if failure.is_none() { span } else { now.span };
+            Some(BackupPlan { requested, last, failure, omission, span, ..now })
         };
         self.change(&plan.name, record).await.map(drop)
+    }
+
+    /// Does the steps of a backup, and writes their results into the plan.
+    async fn attempt<P: Throttle>(self, plan: &mut BackupPlan, throttle: &P) -> Result<(), RecoveryError> {
+        let (repository, origin) = self.admit(plan).await?;
+        // This makes room in a full target. If it fails, it fails again after the backup, and is reported there.
+        if let Err(error) = repository.collect_garbage().await {
+            tracing::debug!(%error, "the files of deleted backups stay");
+        }
+        repository.raise_format().await?;
+        repository.remove_known_damage().await?;
+        let manifest = self.create(plan, &repository, origin, throttle).await?;
+        let time = manifest.summary.time;
+        // Older backups stay while the new one is damaged.
+        if plan.is_verification_due(time) {
+            repository.verify_and_remove(&manifest.summary.id).await?;
+        }
+        (plan.omission, plan.last) = (self.describe_omission(&manifest).await?, Some(manifest.summary));
+        let oldest =
+            repository.prune(plan).await.map_err(|error| format!("old backups were not deleted: {error}"))?;
+        plan.span = (oldest.min(time), time);
+        Ok(())
+    }
+
+    /// Opens the repository of a plan.
+    pub(in crate::recovery) async fn open(self, plan: &BackupPlan) -> Result<Repository, RecoveryError> {
+        let repository = Repository::open(&self.unseal(&plan.target)?, &self.store.machine()).await?;
+        Ok(repository.reading_back(plan.reads_back))
     }
 
     /// Replaces or deletes a plan.

@@ -3,10 +3,12 @@
 use std::collections::HashMap;
 use std::collections::HashSet;
 
+use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::TryStreamExt as _;
 use futures_util::stream;
 
+use super::catalog::CHECKPOINT;
 use super::catalog::DIGESTS;
 use super::catalog::MANIFESTS;
 use super::catalog::PACKS;
@@ -16,13 +18,19 @@ use super::parts::PARALLEL;
 use super::parts::folder;
 use super::parts::parse_name;
 use super::parts::referenced_by;
+use super::retention;
 use crate::base::BlobId;
+use crate::base::Timestamp;
 use crate::meta::keys;
+use crate::meta::records::BackupPlan;
 use crate::recovery::RecoveryError;
 use crate::recovery::backup::catalog::BackupManifest;
 use crate::recovery::backup::repository::Repository;
 use crate::store::Error;
 use crate::sys::failpoint::failpoint;
+
+/// Name of the empty file that exists from the deletion of a backup until its files are deleted too.
+const GARBAGE: &str = "garbage";
 
 /// The files that the remaining backups name.
 #[derive(Default)]
@@ -34,29 +42,67 @@ struct UsedFiles {
 }
 
 impl Repository {
-    /// Deletes all but the newest `keep` backups. Unused files are searched if a backup was deleted, or if `has_garbage`.
-    /// No backup may be running, and none of the remaining ones may be damaged.
-    pub(super) async fn prune(&self, keep: Option<u32>, has_garbage: bool) -> Result<(), RecoveryError> {
-        let ids = self.backup_ids().await?;
-        let (old, remaining) =
-            ids.split_at(keep.map_or(0, |keep| ids.len().saturating_sub(keep.max(1) as usize)));
-        if old.is_empty() && !has_garbage {
+    /// Deletes the backups that a plan does not keep, and then unused files. Returns the earliest time of the others.
+    /// No backup may be running.
+    pub(super) async fn prune(&self, plan: &BackupPlan) -> Result<Timestamp, RecoveryError> {
+        let mut ids = self.backup_ids().await?;
+        if plan.keep.is_none() && plan.periods == [0; 4] {
+            ids.truncate(1);
+        }
+        let (mut backups, mut unreadable) = (Vec::<BackupManifest>::new(), Vec::new());
+        for id in ids.into_iter().rev() {
+            match self.get(&format!("{MANIFESTS}/{id}")).await {
+                Err(RecoveryError::Damaged { .. }) => unreadable.push(id),
+                manifest => backups.push(manifest?),
+            }
+        }
+        let (kept, mut old) = (retention::kept(plan, &backups), Vec::new());
+        old.extend(
+            (0..backups.len()).filter(|at| !kept.contains(at)).map(|at| backups[at].summary.id.clone()),
+        );
+        // A manifest that cannot be read expires together with a later backup.
+        unreadable.retain(|id| old.first().is_some_and(|expired| id < expired));
+        old.append(&mut unreadable);
+        self.delete_backups(&old).await?;
+        failpoint!("store::backup::before_unlink");
+        self.collect_garbage().await?;
+        Ok(kept.into_iter().map(|at| backups[at].summary.time).min().unwrap_or_default())
+    }
+
+    /// Deletes the manifests of backups. That is safe beside a running backup. The next one deletes their other files.
+    pub async fn delete_backups(&self, ids: &[String]) -> Result<(), RecoveryError> {
+        if ids.is_empty() {
             return Ok(());
         }
-        for id in old {
+        // A full target may take the marker only afterwards.
+        let marked = self.note_garbage().await;
+        for id in ids {
             self.files.delete(&format!("{MANIFESTS}/{id}")).await?;
         }
         self.files.sync(MANIFESTS).await?;
-        failpoint!("store::backup::before_unlink");
+        Ok(if marked.is_ok() { marked } else { self.note_garbage().await }?)
+    }
+
+    /// Records that the target may have unused files.
+    pub(super) async fn note_garbage(&self) -> Result<(), Error> {
+        self.files.put(GARBAGE, Bytes::new()).await
+    }
+
+    /// Deletes the files that no backup needs, if there may be any. No backup may be running, and none may be damaged.
+    pub(super) async fn collect_garbage(&self) -> Result<(), RecoveryError> {
+        if !self.files.has(GARBAGE).await? {
+            return Ok(());
+        }
         let mut used = UsedFiles::default();
-        for id in remaining {
+        for id in self.backup_ids().await? {
             self.add_used(&mut used, &self.get(&format!("{MANIFESTS}/{id}")).await?).await?;
         }
+        self.files.delete(CHECKPOINT).await?;
         self.delete_unused_parts(used.references.into_values().collect()).await?;
         for folder in [PAGES, PACKS, DIGESTS] {
             self.delete_unused(folder, |name| name.parse().is_ok_and(|id| !used.ids.contains(&id))).await?;
         }
-        Ok(())
+        Ok(self.files.delete(GARBAGE).await?)
     }
 
     async fn add_used(&self, used: &mut UsedFiles, manifest: &BackupManifest) -> Result<(), RecoveryError> {

@@ -105,6 +105,19 @@ impl TargetFiles {
         }
     }
 
+    /// Returns whether a file exists. The server may be unable to read one that a command has written as root.
+    pub(super) async fn has(&self, name: &str) -> Result<bool, Error> {
+        match self {
+            Self::Folder(root, threads) => {
+                on_disk(threads, ("read", root.join(name)), |path| {
+                    Ok(if_present(RealDisk.stat(path))?.is_some())
+                })
+                .await
+            }
+            Self::Bucket(_) => Ok(self.get(name).await?.is_some()),
+        }
+    }
+
     /// Returns the names of the files in a folder, without the folder.
     pub(super) async fn list(&self, folder: &str) -> Result<Vec<String>, Error> {
         match self {
@@ -150,8 +163,14 @@ async fn on_disk<T: Send + 'static>(
     work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
 ) -> Result<T, Error> {
     let work = move || {
-        work(&path)
-            .map_err(|error| Error::unavailable(format!("cannot {operation} {}: {error}", path.display())))
+        work(&path).map_err(|error| {
+            let advice = if error.kind() == io::ErrorKind::StorageFull {
+                "; `holdall backup delete` makes room"
+            } else {
+                ""
+            };
+            Error::unavailable(format!("cannot {operation} {}: {error}{advice}", path.display()))
+        })
     };
     threads.run(work).await?
 }

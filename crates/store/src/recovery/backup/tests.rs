@@ -273,16 +273,27 @@ async fn the_first_scheduled_backup_of_a_week_finds_damage_and_the_next_one_repa
 fn a_schedule_is_late_after_two_intervals() {
     let (hour, time) = (Duration::from_secs(3600), Timestamp::from_secs(1000));
     let plan = BackupPlan {
-        name: "/backup".to_owned(),
-        target: Vec::new(),
         every: Some(hour),
-        keep: None,
-        reads_back: true,
-        requested: None,
         created: time,
         last: Some(BackupSummary { time, ..BackupSummary::default() }),
-        failure: None,
+        ..BackupPlan::default()
     };
     assert_eq!((plan.next(), plan.problem(time.plus(hour * 2))), (Some(time.plus(hour)), None));
     assert!(plan.problem(time.plus(hour * 3)).is_some());
+    let ahead = BackupPlan {
+        last: Some(BackupSummary { time: time.plus(hour * 9000), ..BackupSummary::default() }),
+        ..plan.clone()
+    };
+    assert_eq!((plan.due_in(time), ahead.due_in(time)), (Some(hour), Some(Duration::ZERO)));
+    assert!(ahead.problem(time).is_some());
+}
+
+#[test]
+fn ids_increase_whatever_the_clock_does() {
+    let mut newest = String::new();
+    for seconds in [5000, 9000, 9000, 6000, 1000, 9001] {
+        let id = super::catalog::next_id(&newest, Timestamp::from_secs(seconds));
+        assert!(id > newest && id.ends_with('Z') && id.len() <= 50, "{id} after {newest}");
+        newest = id;
+    }
 }

@@ -1,5 +1,6 @@
 //! Reads every file of a backup, and names those that are missing or damaged.
 
+use std::collections::BTreeSet;
 use std::collections::HashMap;
 
 use bytes::Bytes;
@@ -38,12 +39,16 @@ pub struct BackupFindings {
     pub problems: Vec<String>,
     /// Number of damaged files that were deleted.
     pub removed: u64,
+    /// The first objects that the server could not read for this backup.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub omitted: BTreeSet<String>,
 }
 
 /// A running verification.
 struct BackupCheck<'a> {
     repository: &'a Repository,
     removes: bool,
+    omitted: &'a BTreeSet<BlobId>,
     buckets: HashMap<BucketId, String>,
     listed: Option<(u8, PartFolder)>,
     findings: BackupFindings,
@@ -57,7 +62,14 @@ impl Repository {
         removes: bool,
     ) -> Result<BackupFindings, RecoveryError> {
         let (buckets, findings) = (HashMap::new(), BackupFindings::default());
-        let mut verification = BackupCheck { repository: self, removes, buckets, listed: None, findings };
+        let mut verification = BackupCheck {
+            repository: self,
+            removes,
+            omitted: &manifest.origin.omitted,
+            buckets,
+            listed: None,
+            findings,
+        };
         for page in &manifest.pages {
             let segments = verification.note(self.segments(&[*page]).await, None).await?;
             for pack in segments.iter().flatten().flat_map(|segment| &segment.packs) {
@@ -78,7 +90,7 @@ impl Repository {
 
     /// Deletes the damaged files of the newest backup, if a verification has found some. The next backup then writes them again.
     pub(super) async fn remove_known_damage(&self) -> Result<(), RecoveryError> {
-        if self.files.get(DAMAGE_MARK).await?.is_none() {
+        if !self.files.has(DAMAGE_MARK).await? {
             return Ok(());
         }
         match self.manifest(None).await {
@@ -136,7 +148,14 @@ impl BackupCheck<'_> {
             };
             for (blob, error) in stream::iter(blobs).map(read).buffered(PARALLEL).concat().await {
                 let owner = rows.iter().find(|row| keys::blob_of_reference(&row.key) == Some(blob));
-                self.note::<()>(Err(error), owner.and_then(|row| self.object_of(row))).await?;
+                let object = owner.and_then(|row| self.object_of(row));
+                if !self.omitted.contains(&blob)
+                    || !matches!(error, RecoveryError::Damaged { reason: "is missing", .. })
+                {
+                    self.note::<()>(Err(error), object).await?;
+                } else if self.findings.omitted.len() < PROBLEMS_MAX {
+                    self.findings.omitted.insert(object.unwrap_or_else(|| format!("the part {blob}")));
+                }
             }
         }
         Ok(())

@@ -5,8 +5,6 @@
 
 mod clock;
 
-use std::mem::discriminant;
-
 use parking_lot::Mutex;
 
 use crate::meta::keys::SystemRow;
@@ -77,7 +75,7 @@ impl Holds<'_> {
     /// Holds the jobs that a cause endangers. A cause that is known already does not hold resumed jobs again.
     pub(crate) async fn place(self, cause: HoldCause) -> Result<(), Error> {
         self.change(|holds| {
-            if holds.iter().all(|hold| discriminant(&hold.cause) != discriminant(&cause)) {
+            if holds.iter().all(|hold| hold.cause != cause) {
                 holds.push(self.new_hold(cause.clone()));
             }
         })

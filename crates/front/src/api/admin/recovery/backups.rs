@@ -38,7 +38,7 @@ impl RecoveryRequest<'_> {
     }
 
     async fn start_backup(&self) -> Result<HttpResponse, AdminError> {
-        let wire::NewBackup { target, every, keep, skip_read_back, take_over } =
+        let wire::NewBackup { target, every, keep, keep_periods, skip_read_back, take_over } =
             body::parse(&self.request.body)?;
         let interval = |text: String| {
             let every = parse_duration(&text).filter(|every| EVERY_SECONDS.contains(&every.as_secs()));
@@ -51,9 +51,15 @@ impl RecoveryRequest<'_> {
                 "the number of backups to keep must be from 1 to {KEEP_MAX}"
             )));
         }
+        if keep_periods.counts().into_iter().flatten().any(|count| count > KEEP_MAX) {
+            return Err(AdminError::invalid(format!(
+                "the number of periods to keep must be at most {KEEP_MAX}"
+            )));
+        }
         let options = BackupOptions {
             every: every.map(interval).transpose()?,
             keep,
+            periods: keep_periods.counts(),
             reads_back: !skip_read_back,
             takes_over: take_over,
         };

@@ -169,10 +169,33 @@ pub struct NewBackup {
     pub target: BackupTarget,
     pub every: Option<String>,
     pub keep: Option<u32>,
+    #[serde(default, skip_serializing_if = "KeptPeriods::is_empty")]
+    pub keep_periods: KeptPeriods,
     #[serde(default)]
     pub skip_read_back: bool,
     #[serde(default)]
     pub take_over: bool,
+}
+
+/// The numbers of periods whose newest backup stays. In a request, null changes nothing, and 0 removes the rule.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct KeptPeriods {
+    pub hourly: Option<u32>,
+    pub daily: Option<u32>,
+    pub weekly: Option<u32>,
+    pub monthly: Option<u32>,
+}
+
+impl KeptPeriods {
+    /// Returns the numbers from the shortest period to the longest.
+    pub const fn counts(&self) -> [Option<u32>; 4] {
+        [self.hourly, self.daily, self.weekly, self.monthly]
+    }
+
+    fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
 }
 
 /// A request to restore one bucket of a backup.
@@ -193,6 +216,8 @@ pub struct BackupPlanDocument {
     pub target: String,
     pub every: Option<String>,
     pub keep: Option<u32>,
+    #[serde(default, skip_serializing_if = "KeptPeriods::is_empty")]
+    pub keep_periods: KeptPeriods,
     /// `true` until the backup that an operator has asked for has ended.
     pub requested: bool,
     pub next: Option<String>,
@@ -296,14 +321,16 @@ impl From<BackupSummary> for BackupDocument {
 
 impl From<BackupPlan> for BackupPlanDocument {
     fn from(plan: BackupPlan) -> Self {
+        let [hourly, daily, weekly, monthly] = plan.periods.map(|count| (count > 0).then_some(count));
         Self {
             id: BackupPlan::id_of(&plan.name),
             every: plan.every.map(show_duration),
             keep: plan.keep,
+            keep_periods: KeptPeriods { hourly, daily, weekly, monthly },
             requested: plan.requested.is_some(),
             next: plan.next().map(date::iso),
+            error: plan.error().cloned(),
             last: plan.last.map(Into::into),
-            error: plan.failure.map(|(_, reason)| reason),
             target: plan.name,
         }
     }

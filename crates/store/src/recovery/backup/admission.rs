@@ -1,0 +1,138 @@
+//! Refuses backups that would protect nothing, or that would push out better ones.
+
+use std::path::Path;
+
+use bytes::Bytes;
+
+use super::Backups;
+use super::catalog::BackupManifest;
+use super::catalog::BackupOrigin;
+use super::repository::Repository;
+use super::target::BackupTarget;
+use super::target::TargetFiles;
+use crate::meta::records::BackupPlan;
+use crate::meta::records::HoldCause;
+use crate::meta::records::SiteRole;
+use crate::recovery::Recovery as _;
+use crate::recovery::RecoveryError;
+use crate::recovery::fence::Fence;
+use crate::recovery::refuse;
+use crate::s3::name::ObjectKey;
+use crate::store::Error;
+use crate::sys::disk::resolve_links;
+
+impl Backups<'_> {
+    /// Opens or creates the repository that an operator has named, and makes this deployment its writer. `is_known` says that
+    /// the server has a plan for the target.
+    pub(super) async fn claim_target(
+        self,
+        target: &BackupTarget,
+        is_known: bool,
+        takes_over: bool,
+    ) -> Result<Repository, RecoveryError> {
+        self.check_outside(target).await?;
+        let machine = self.store.machine();
+        let repository = match Repository::open(target, &machine).await {
+            Err(RecoveryError::Unknown(missing)) if is_known && !takes_over => {
+                return refuse(format!(
+                    "{missing} This deployment has used the target before, and all its servers must see the same one. If it is a new \
+                     disk, add --take-over"
+                ));
+            }
+            Err(RecoveryError::Unknown(_)) => Repository::open_or_create(target, &machine).await?,
+            opened => opened?,
+        };
+        repository.claim(&self.deployment().await?, takes_over).await?;
+        if takes_over {
+            let seen = repository.newest_sound_manifest().await?.origin.token;
+            let fence = Fence::of(self.store, &repository.salt).await?;
+            if !fence.token.includes(seen) {
+                fence.replace(self.store, seen).await?;
+            }
+            self.store.holds().lift(|cause| *cause == HoldCause::Outdated(target.location.clone())).await?;
+        }
+        Ok(repository)
+    }
+
+    /// Opens the repository of a plan for its next backup, and commits the fencing token of that.
+    pub(super) async fn admit(self, plan: &BackupPlan) -> Result<(Repository, BackupOrigin), RecoveryError> {
+        if self.store.role().is_retired() {
+            return refuse("this site is retired; make backups on the site that has taken over");
+        }
+        if self
+            .store
+            .sites()
+            .site_status()
+            .await?
+            .is_some_and(|site| site.state.role == SiteRole::Standby && !site.is_complete)
+        {
+            return refuse("this standby has not got all data yet; wait for `holdall site status`");
+        }
+        let (repository, deployment) = (self.open(plan).await?, self.deployment().await?);
+        // A schedule may find one of several disks that take turns.
+        if plan.requested.is_some() && !plan.repository.is_empty() && plan.repository != repository.salt {
+            return refuse(
+                "the server that makes backups sees another folder at this path; all servers must see the same one",
+            );
+        }
+        repository.check_owner(&deployment).await?;
+        let (fence, newest) = self.check_token(&repository, &plan.name).await?;
+        let is_repetition = plan.requested.is_none()
+            && plan.every.is_some_and(|every| self.store.now().distance(newest.interval()) < every);
+        let (token, repeats) =
+            (fence.advance(self.store, newest.origin.token).await?, is_repetition.then(|| newest.interval()));
+        Ok((repository, BackupOrigin { deployment, token, repeats, ..BackupOrigin::default() }))
+    }
+
+    /// Refuses a target whose newest backup is from a later state of this deployment. Otherwise returns that backup.
+    pub(super) async fn check_token(
+        self,
+        repository: &Repository,
+        name: &str,
+    ) -> Result<(Fence, BackupManifest), RecoveryError> {
+        let (newest, fence) =
+            (repository.newest_sound_manifest().await?, Fence::of(self.store, &repository.salt).await?);
+        if fence.token.includes(newest.origin.token) {
+            return Ok((fence, newest));
+        }
+        self.store.holds().place(HoldCause::Outdated(name.to_owned())).await?;
+        refuse(format!(
+            "the backup {} is from a later state of this deployment, so this server runs on an old snapshot or beside a clone. \
+             If it replaces that state, run `holdall backup create {name} --take-over`",
+            newest.summary.id
+        ))
+    }
+
+    /// Refuses a target that would be lost together with this deployment.
+    async fn check_outside(self, target: &BackupTarget) -> Result<(), RecoveryError> {
+        let (name, files) = (&target.location, TargetFiles::new(target, self.store.machine().clock)?);
+        let place = match &files {
+            TargetFiles::Folder(root, threads) => {
+                let (root, volumes) = (root.clone(), self.store.volumes().list());
+                let real = |path: &Path| resolve_links(path).unwrap_or_else(|| path.to_owned());
+                let find = move || {
+                    volumes.into_iter().find(|volume| real(&root).starts_with(real(Path::new(&volume.path))))
+                };
+                threads.run(find).await?.map(|volume| format!("the volume {}", volume.path.display()))
+            }
+            TargetFiles::Bucket(client) => {
+                self.is_own_bucket(&files, client.location()).await?.then(|| "this deployment".to_owned())
+            }
+        };
+        place.map_or(Ok(()), |place| refuse(format!("{name} is inside {place}, and would be lost with it")))
+    }
+
+    /// Returns whether a file that is written to the target appears in this store. A server can have any number of addresses.
+    async fn is_own_bucket(self, files: &TargetFiles, (bucket, prefix): (&str, &str)) -> Result<bool, Error> {
+        let probe = format!("probe-{}", hex::encode(self.store.random_bytes()));
+        let (Some(bucket), Ok(key)) =
+            (self.store.buckets().get_by_name(bucket).await?, ObjectKey::new(format!("{prefix}{probe}")))
+        else {
+            return Ok(false);
+        };
+        files.put(&probe, Bytes::new()).await?;
+        let found = self.store.objects().get(bucket.record.id, &key).await;
+        files.delete(&probe).await?;
+        Ok(found?.is_some())
+    }
+}
