@@ -139,7 +139,7 @@ enum BackupCommand {
         #[arg(long)]
         yes: bool,
     },
-    /// Stop the schedule of a target, and let the server forget its keys. The backups stay
+    /// Stop the schedule of a target, and let the server forget its keys. The backups stay, but the archive no longer keeps deleted content for them
     #[command(after_help = "Examples:\n  holdall backup forget /mnt/backup")]
     Forget {
         /// Folder or URL

@@ -22,6 +22,9 @@ const MOVES: usize = 4;
 /// Archived objects deleted in one step.
 const DELETES: usize = 64;
 
+/// Time between two passes over the delete queue, for each row that must wait. Rows can wait for backups for months.
+const REST_PER_ROW: Duration = Duration::from_millis(10);
+
 /// Sleep when there is nothing to do. A restore request waits up to this long before it starts.
 const PAUSE: Duration = Duration::from_secs(2);
 
@@ -47,6 +50,8 @@ pub struct ArchiveJob {
     clock: Arc<dyn Clock>,
     /// Last row of the delete queue that was handled in this pass.
     after: Option<RowKey>,
+    /// Time before which the next pass over the delete queue does not begin, and the rows that the running one has left.
+    rest: (Instant, u32),
     /// Time of the last successful check of the archive.
     checked: Option<Instant>,
     /// Reason of the last failed move, and the time at which its next attempt is over. Until then it is the
@@ -57,13 +62,14 @@ pub struct ArchiveJob {
 impl ArchiveJob {
     /// Creates the job.
     pub fn new(store: Arc<Store>, clock: Arc<dyn Clock>) -> Self {
-        Self { store, clock, after: None, checked: None, failed_move: None }
+        Self { store, clock, after: None, rest: (timer::now(), 0), checked: None, failed_move: None }
     }
 
     async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
         if control.take_request() {
             self.store.archive_queue().retry_failed_moves().await?;
             self.checked = None;
+            self.rest.0 = timer::now();
             self.failed_move = None;
         }
         // Operators see in the status of the job that the archive is unreachable, before a client needs an
@@ -109,14 +115,24 @@ impl ArchiveJob {
 
     /// Deletes the next archived objects. Returns whether there may be more.
     async fn delete_archived(&mut self, failed: &mut Option<Error>) -> Result<bool, Error> {
+        if timer::now() < self.rest.0 {
+            return Ok(false);
+        }
         let rows = self.store.archive_queue().discards(self.after.take(), DELETES).await?;
         for (key, row) in &rows {
-            if let Err(error) = self.store.archive_queue().discard(key, row, self.clock.now()).await {
-                failed.get_or_insert(error);
+            match self.store.archive_queue().discard(key, row, self.clock.now()).await {
+                Ok(is_deleted) => self.rest.1 += u32::from(!is_deleted),
+                Err(error) => *failed = failed.take().or(Some(error)),
             }
         }
         let is_full = rows.len() == DELETES;
         self.after = rows.into_iter().last().map(|(key, _)| key).filter(|_| is_full);
+        if !is_full {
+            self.rest = (
+                timer::now() + if failed.is_none() { REST_PER_ROW * self.rest.1 } else { Duration::ZERO },
+                0,
+            );
+        }
         Ok(is_full)
     }
 }

@@ -1,5 +1,7 @@
 //! Deletion of files in the archive that no object references.
 
+use std::time::Duration;
+
 use super::remote::prefix;
 use super::remote::unavailable;
 use crate::base::BlobId;
@@ -11,10 +13,45 @@ use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::ArchiveDeleteTask;
+use crate::meta::records::BackupPlan;
 use crate::store::ArchiveQueue;
 use crate::store::Error;
 
+/// Bound of the time between the date in a task and its commit.
+const COMMIT_TIME_MAX: Duration = Duration::from_secs(60);
+
+/// Bytes 6 to 9 of an id that begins with its time. The ids of earlier formats are random.
+const DATED: [u8; 4] = *b"date";
+
+/// Returns a time before the files with this id were referenced.
+fn archived_after(id: BlobId) -> Timestamp {
+    let is_dated = id.as_bytes()[6..10] == DATED;
+    Timestamp::from_millis(if is_dated { (u128::from_be_bytes(*id.as_bytes()) >> 80) as u64 } else { 0 })
+}
+
 impl<'a> ArchiveQueue<'a> {
+    /// Returns the id for the files of a version. It has the time, so that their deletion need not wait for earlier backups.
+    pub(super) fn new_id(self) -> BlobId {
+        let mut bytes = *self.store.new_inline_id().as_bytes();
+        bytes[6..10].copy_from_slice(&DATED);
+        BlobId::from_bytes(bytes)
+    }
+
+    /// Returns whether a backup may reference files that this deployment has released at a time.
+    async fn is_backed_up(self, id: BlobId, released: Timestamp) -> Result<bool, Error> {
+        let plans = self
+            .store
+            .metadata
+            .scan::<BackupPlan>(keys::recovery::backup_plan(""), None, super::BATCH)
+            .await?;
+        // The time of a release is read before its commit, which a snapshot can still miss. A date in the future proves nothing.
+        let (from, to) = (
+            Some(archived_after(id)).filter(|from| *from <= released).unwrap_or_default(),
+            released.plus(COMMIT_TIME_MAX),
+        );
+        Ok(plans.iter().any(|(_, plan)| plan.record.may_have_backup_between(from, to)))
+    }
+
     /// Returns up to `limit` delete tasks after `after`. Their files are referenced by no object, or by none
     /// yet.
     ///
@@ -29,7 +66,7 @@ impl<'a> ArchiveQueue<'a> {
     }
 
     /// Deletes the files of one task from the archive. Returns `false` if the task is not due at `now`, if
-    /// the files are being sent or read, or if the standby may still reference them.
+    /// the files are being sent or read, or if the standby or a backup may still reference them.
     ///
     /// # Errors
     /// The archive does not respond, or the store failed.
@@ -45,7 +82,9 @@ impl<'a> ArchiveQueue<'a> {
         if row.record.at > now || !is_settled || self.store.guards.active_reads.may_need(id, row.revision) {
             return Ok(false);
         }
-        if !self.store.role().is_confirmed_by_standby(row.revision).await? {
+        if !self.store.role().is_confirmed_by_standby(row.revision).await?
+            || self.is_backed_up(id, row.record.at).await?
+        {
             return Ok(false);
         }
         let Some(_lock) = self.store.guards.blob_locks.try_lock(id) else { return Ok(false) };

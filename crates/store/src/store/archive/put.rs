@@ -39,7 +39,7 @@ impl<'a> ArchiveQueue<'a> {
         };
         let Some(blobs) = blobs else { return Ok(0) };
         reading.pin_blobs(blobs.clone());
-        let id = self.store.new_blob_id();
+        let id = self.new_id();
         let _lock = self.store.guards.blob_locks.try_lock(id);
         if !blobs.is_empty() {
             let mut transaction = Transaction::new();
