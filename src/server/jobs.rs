@@ -34,6 +34,7 @@ use holdall_jobs::jobs::ScrubJob;
 use holdall_jobs::jobs::UsageHistoryJob;
 use holdall_jobs::jobs::backup::BackupJob;
 use holdall_jobs::jobs::files::FileTaskJob;
+use holdall_jobs::jobs::rescue::RescueJob;
 use holdall_jobs::jobs::restore::RestoreJob;
 use holdall_jobs::jobs::site::OnPrimary;
 use holdall_jobs::jobs::site::RecoveryMetricsJob;
@@ -94,6 +95,7 @@ pub(super) fn start(
             on_primary(Box::new(FileTaskJob::new(Arc::clone(&store_for_jobs)))),
             Box::new(BucketIndexJob::new(Arc::clone(&store_for_jobs))),
             Box::new(BackupJob::new(Arc::clone(&store_for_jobs))),
+            Box::new(RescueJob::new(Arc::clone(&store_for_jobs))),
             Box::new(SiteJob::new(Arc::clone(&store_for_jobs))),
             Box::new(RecoveryMetricsJob(Arc::clone(&store_for_jobs))),
         ]);

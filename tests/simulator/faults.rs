@@ -89,6 +89,27 @@ impl World<'_> {
         flip().is_ok()
     }
 
+    /// Destroys all copies of a part on the primary. After a scrub, it must come back from the standby.
+    pub fn lose_part(&mut self, index: usize) -> Played {
+        if self.sites.len() < 2 {
+            return Ok(false);
+        }
+        self.settle()?;
+        let (own, copied) = (self.sites[0].part_files(), self.sites[1].part_files());
+        let name = copied.get(index % copied.len().max(1)).and_then(|file| file.file_name());
+        let files = Vec::from_iter(own.iter().filter(|file| file.file_name() == name));
+        if files.is_empty() {
+            return Ok(false);
+        }
+        // A job can delete the files at any time.
+        files.iter().for_each(|file| drop(std::fs::File::options().write(true).truncate(true).open(file)));
+        self.run_job(0, "scrub")?;
+        self.time
+            .until(|| require(self.sites[0].ask("status")?, |status| status["redundancy"]["queued"] == 0))?;
+        self.sites[0].is_damaged = true;
+        self.settle().map(|()| true)
+    }
+
     pub fn lose_volume(&mut self, site: usize) -> bool {
         let site = self
             .sites

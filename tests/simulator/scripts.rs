@@ -210,12 +210,13 @@ fn an_old_primary_deletes_nothing_in_the_archive() {
 }
 
 #[test]
-fn a_primary_on_old_disks_undoes_nothing_on_its_standby() {
+fn the_standby_outlasts_old_disks_and_a_lost_part_of_its_primary() {
     let Some(clock) = TestClock::take() else { return };
     let steps = [
         Step::CreateBucket(0, settings(BucketKind::Plain)),
         Step::AddStandby,
         Step::StartOnOldDisks((0, "a", PIECE)),
+        Step::LosePart(0),
     ];
     let (time, features) = (Time::new(clock), BTreeSet::new());
     let mut world = World::start(&time, &features).unwrap();

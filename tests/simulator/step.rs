@@ -119,6 +119,8 @@ pub enum Step {
         site: usize,
         file: usize,
     },
+    /// Destroys all copies of a part file of the primary that its standby has too.
+    LosePart(usize),
     LoseVolume {
         site: usize,
     },

@@ -161,6 +161,7 @@ impl<'a> World<'a> {
             Step::Restart { site } => Ok(self.sites.get_mut(site).map(Site::restart).is_some()),
             Step::Kill { site, during } => self.kill(site, during),
             Step::DamageFile { site, file } => Ok(self.damage_file(site, file)),
+            Step::LosePart(file) => self.lose_part(file),
             Step::LoseVolume { site } => Ok(self.lose_volume(site)),
             Step::StartOnOldDisks(write) => self.start_on_old_disks(write),
             Step::Cut(link) => Ok(self.cable(link).map(Cable::cut).is_some()),

@@ -29,6 +29,7 @@ pub mod released;
 mod repair;
 mod replication;
 mod report_writer;
+pub mod rescue;
 pub mod restore;
 mod scrub;
 pub mod site;

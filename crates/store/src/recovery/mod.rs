@@ -10,6 +10,7 @@ mod error;
 mod fence;
 pub mod lost_key;
 pub mod migration;
+pub mod rescue;
 pub mod restore;
 pub mod standby;
 mod upgrade;

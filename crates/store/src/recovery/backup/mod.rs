@@ -16,7 +16,7 @@
 mod admission;
 pub(crate) mod catalog;
 mod create;
-mod parts;
+pub(super) mod parts;
 mod prune;
 pub mod repository;
 mod restore_all;

@@ -13,6 +13,7 @@ use crate::meta::Row;
 use crate::meta::keys;
 use crate::recovery::RecoveryError;
 use crate::recovery::backup::repository::Repository;
+use crate::recovery::copier::rewrite::BlobSource;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
@@ -22,7 +23,7 @@ use crate::store::transfer::blob::slice_count;
 use crate::sys::timer;
 
 /// Number of parts that are copied at the same time. Each has up to three copies of a slice in memory.
-pub(super) const PARALLEL: usize = 4;
+pub(in crate::recovery) const PARALLEL: usize = 4;
 
 /// Copies parts to a repository. The listing of one folder is in memory, so blobs must come in the order of their ids.
 pub(super) struct PartCopier<'a> {
@@ -33,7 +34,20 @@ pub(super) struct PartCopier<'a> {
 
 /// The slices in one folder: for each blob their number, and those that exist.
 #[derive(Default)]
-pub(super) struct PartFolder(HashMap<BlobId, (u32, BTreeSet<u32>)>);
+pub(in crate::recovery) struct PartFolder(HashMap<BlobId, (u32, BTreeSet<u32>)>);
+
+/// A part file in a backup.
+pub(in crate::recovery) struct BackedUpPart<'a> {
+    pub(in crate::recovery) repository: &'a Repository,
+    pub(in crate::recovery) slices: &'a PartFolder,
+    pub(in crate::recovery) blob: BlobId,
+}
+
+impl BlobSource for BackedUpPart<'_> {
+    async fn slice(&self, number: u32) -> Result<BlobSlice, RecoveryError> {
+        self.repository.slice(self.blob, number, self.slices.count(self.blob)?).await
+    }
+}
 
 /// Returns the folder of the blobs whose ids begin with a byte.
 pub(super) fn folder(first: u8) -> String {
@@ -51,7 +65,7 @@ pub(super) fn parse_name(name: &str) -> Option<(BlobId, u32, u32)> {
 }
 
 impl PartFolder {
-    fn is_complete(&self, blob: BlobId) -> bool {
+    pub(in crate::recovery) fn is_complete(&self, blob: BlobId) -> bool {
         self.0.get(&blob).is_some_and(|(count, present)| (0..*count).all(|number| present.contains(&number)))
     }
 
@@ -67,7 +81,7 @@ impl PartFolder {
 
 impl Repository {
     /// Returns the folder of a blob. `listed` keeps it for the next blob.
-    pub(super) async fn part_folder<'f>(
+    pub(in crate::recovery) async fn part_folder<'f>(
         &self,
         listed: &'f mut Option<(u8, PartFolder)>,
         blob: BlobId,
@@ -100,7 +114,7 @@ impl Repository {
 }
 
 /// Splits blobs in the order of their ids into those of one folder each.
-pub(super) fn by_folder(blobs: &[BlobId]) -> impl Iterator<Item = &[BlobId]> {
+pub(in crate::recovery) fn by_folder(blobs: &[BlobId]) -> impl Iterator<Item = &[BlobId]> {
     blobs.chunk_by(|one, other| one.as_bytes()[0] == other.as_bytes()[0])
 }
 

@@ -18,6 +18,7 @@ use futures_util::future::try_join_all;
 
 use super::catalog::RowSegment;
 use super::catalog::order;
+use super::parts::BackedUpPart;
 use super::parts::PARALLEL;
 use super::parts::PartFolder;
 use super::parts::by_folder;
@@ -46,7 +47,7 @@ use crate::recovery::backup::Backups;
 use crate::recovery::backup::repository::Repository;
 use crate::recovery::backup::target::BackupTarget;
 use crate::recovery::copier::rewrite::BlobRewriter;
-use crate::recovery::copier::rewrite::BlobSource;
+use crate::recovery::copier::rewrite::BlobSource as _;
 use crate::recovery::copier::versions::VersionCopier;
 use crate::recovery::copier::versions::WantedRows;
 use crate::recovery::refuse;
@@ -56,7 +57,6 @@ use crate::store::Bucket;
 use crate::store::Error;
 use crate::store::Throttle;
 use crate::store::change::CopyRules;
-use crate::store::transfer::blob::BlobSlice;
 use crate::store::transfer::content::MissingContent;
 use crate::store::transfer::incoming::IncomingContent;
 use crate::store::transfer::incoming::SliceOutcome;
@@ -70,19 +70,6 @@ const BATCH: usize = 128;
 
 /// Time to wait for the deletion of an earlier copy of a part.
 const PAUSE: Duration = Duration::from_secs(1);
-
-/// A part file in a backup.
-struct BackedUpPart<'a> {
-    repository: &'a Repository,
-    slices: &'a PartFolder,
-    blob: BlobId,
-}
-
-impl BlobSource for BackedUpPart<'_> {
-    async fn slice(&self, number: u32) -> Result<BlobSlice, RecoveryError> {
-        self.repository.slice(self.blob, number, self.slices.count(self.blob)?).await
-    }
-}
 
 /// Reads the rows of a backup by their keys.
 struct BackupRows {

@@ -39,7 +39,7 @@ pub(in crate::recovery) struct BlobRewriter<'a> {
 }
 
 impl BlobRewriter<'_> {
-    /// Makes sure that a referenced blob can be read. Returns `false` if another job has locked it.
+    /// Makes sure that a referenced blob can be read. Returns `false` if another job has locked it, or if it was deleted.
     pub(in crate::recovery) async fn verify_or_rewrite<P: Throttle>(
         self,
         blob: BlobId,
@@ -48,6 +48,9 @@ impl BlobRewriter<'_> {
     ) -> Result<bool, RecoveryError> {
         let Some(_lock) = self.store.guards.blob_locks.try_lock(blob) else { return Ok(false) };
         let Err(error) = read_whole(self.store, blob, throttle).await else { return Ok(true) };
+        if !self.store.maintenance().is_referenced(blob).await? {
+            return Ok(false);
+        }
         // The files that are left may be enough when the volume returns, so they must stay.
         if let Some(slot) = self.store.local_volumes.members().slots().iter().find(|slot| !slot.answers()) {
             return refuse(format!(
@@ -60,7 +63,7 @@ impl BlobRewriter<'_> {
             return Err(error.into());
         }
         self.rewrite(blob, source, throttle).await?;
-        tracing::warn!(%blob, %error, "a lost part was written again from a backup");
+        tracing::warn!(%blob, %error, "a lost part was written again from a backup or the standby");
         Ok(true)
     }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use serde::Serialize;
 
+use crate::base::BlobId;
 use crate::base::Timestamp;
 use crate::client::ClientError;
 use crate::client::OutgoingRequest;
@@ -85,6 +86,8 @@ pub(super) enum SiteRequest {
     Unreplicated(Vec<Row>),
     /// Give up the promotion, because the sender cannot hand over for this reason.
     Decline(String),
+    /// Send this slice of a blob that the sender has lost.
+    Fetch(BlobId, u32),
 }
 
 /// A bucket as the primary has it. Without a row, it does not exist.
@@ -133,10 +136,12 @@ pub(super) enum SiteReply {
     },
     /// The receiver has seen a later fencing token, so the sender is an old snapshot or a clone.
     Outdated,
+    /// The slice that was asked for, unless the receiver cannot read it either.
+    Fetched(Option<BlobSlice>),
 }
 
 /// The connection of a primary to its standby. Both have the same root credentials.
-pub(super) struct SiteLink {
+pub(in crate::recovery) struct SiteLink {
     client: S3Client,
     server: S3Endpoint,
     pub(super) state: SiteState,
@@ -147,7 +152,11 @@ pub(super) struct SiteLink {
 
 impl SiteLink {
     /// Sends no request.
-    pub(super) async fn new(store: &Store, url: &str, state: &SiteState) -> Result<Self, RecoveryError> {
+    pub(in crate::recovery) async fn new(
+        store: &Store,
+        url: &str,
+        state: &SiteState,
+    ) -> Result<Self, RecoveryError> {
         let is_server = |uri: Uri| {
             matches!(uri.scheme_str(), Some("http" | "https"))
                 && uri.path_and_query().is_some_and(|path| path == "/")
@@ -177,12 +186,13 @@ impl SiteLink {
         lag: Duration,
     ) -> Result<SiteAnswer, RecoveryError> {
         let SiteState { term, primary, master_key, .. } = self.state;
+        let awaited = if let SiteRequest::Fetch(..) = request { SITE_MESSAGE_BYTES_MAX / 4 } else { 0 };
         let Self { token, has_archive, .. } = *self;
         let body = transfer::encode(&(
             PROTOCOL,
             SiteMessage { term, primary, master_key, token, has_archive, lag, request },
         ));
-        let time_max = TIME_MAX + Duration::from_secs(body.len() as u64 / RATE_MIN);
+        let time_max = TIME_MAX + Duration::from_secs((body.len() + awaited) as u64 / RATE_MIN);
         let headers = vec![text_header("content-type", "application/octet-stream")];
         let request =
             OutgoingRequest { path: PATH.to_owned(), ..OutgoingRequest::new("POST", headers, body) };
@@ -194,6 +204,18 @@ impl SiteLink {
         match transfer::decode::<(u8, SiteAnswer)>(&response.body) {
             Some((PROTOCOL, answer)) => Ok(answer),
             _ => refuse(self.server.describe("the answer is not that of a Holdall of this release")),
+        }
+    }
+
+    /// Reads a slice of a blob on the standby. Returns `None` if it has no sound copy.
+    pub(in crate::recovery) async fn fetch(
+        &self,
+        blob: BlobId,
+        number: u32,
+    ) -> Result<Option<BlobSlice>, RecoveryError> {
+        match self.send(SiteRequest::Fetch(blob, number), Duration::ZERO).await?.reply {
+            SiteReply::Fetched(slice) => Ok(slice),
+            other => super::batch::unexpected(&other),
         }
     }
 

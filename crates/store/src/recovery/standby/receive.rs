@@ -18,6 +18,7 @@ use super::message::SiteReply;
 use super::message::SiteRequest;
 use super::shared_history::JoiningPrimary;
 use super::takeover::Takeover;
+use crate::base::BlobId;
 use crate::base::Timestamp;
 use crate::meta::ColumnFamily;
 use crate::meta::Expect;
@@ -55,6 +56,8 @@ use crate::store::DeleteBucketOutcome;
 use crate::store::Error;
 use crate::store::bucket_index::write_bucket;
 use crate::store::change::CopyRules;
+use crate::store::transfer::blob::BlobSlice;
+use crate::store::transfer::blob::SliceReader;
 use crate::store::transfer::content::MissingContent;
 
 /// Time for which the trash keeps versions that only the standby had, whatever its setting is.
@@ -97,12 +100,15 @@ impl Sites<'_> {
             self.store.check_master_key().await?;
             return Ok(SiteReply::Restarting);
         }
-        let fence = Fence::of_sites(self.store).await?;
-        if !message.token.includes(fence.token) {
-            return Ok(SiteReply::Outdated);
+        // A read changes nothing, and its sender does not know the lag.
+        if !matches!(message.request, SiteRequest::Fetch(..)) {
+            let fence = Fence::of_sites(self.store).await?;
+            if !message.token.includes(fence.token) {
+                return Ok(SiteReply::Outdated);
+            }
+            fence.replace(self.store, message.token).await?;
+            self.note_contact(&message).await?;
         }
-        fence.replace(self.store, message.token).await?;
-        self.note_contact(&message).await?;
         let (incoming, own_until) = (&self.store.site.incoming, self.own_history_until().await?);
         Ok(match message.request {
             SiteRequest::Join { .. } | SiteRequest::Heartbeat { .. } => SiteReply::Done,
@@ -128,6 +134,7 @@ impl Sites<'_> {
             SiteRequest::Unreplicated(rows) => {
                 self.add_unreplicated(&rows).await.map(|()| SiteReply::Done)?
             }
+            SiteRequest::Fetch(blob, number) => SiteReply::Fetched(self.read_slice(blob, number).await?),
             SiteRequest::Decline(reason) => self.cancel_promotion(reason).await.map(|()| SiteReply::Done)?,
             SiteRequest::HandOver { sequencer } => {
                 self.become_primary(row, Takeover::HandOver { sequencer }).await?;
@@ -190,6 +197,13 @@ impl Sites<'_> {
         // The data of the primary replaces that which caused the holds.
         self.store.holds().lift(|cause| !matches!(cause, HoldCause::ClockJump { .. })).await?;
         Ok(SiteReply::Done)
+    }
+
+    async fn read_slice(self, blob: BlobId, number: u32) -> Result<Option<BlobSlice>, Error> {
+        match async { SliceReader::open(self.store, blob).await?.read(number).await }.await {
+            Err(Error::Damaged { .. }) => Ok(None),
+            slice => slice.map(Some),
+        }
     }
 
     /// Returns whether this site has nothing that a client has stored.

@@ -182,6 +182,7 @@ export default {
     restore_failed: 'Failed',
     restoredSoFar: ({ number }) => `Files restored: ${number}`,
     job_backup: 'Makes backups',
+    job_rescue: 'Takes lost parts from the second site or a backup',
     'job_recovery-metrics': 'Measures the trash, the backups and the second site',
     job_restore: 'Brings buckets back to an earlier state',
     job_site: 'Keeps the second site equal to this one',

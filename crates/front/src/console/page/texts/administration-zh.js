@@ -182,6 +182,7 @@ export default {
     restore_failed: '失败',
     restoredSoFar: ({ number }) => `已恢复文件：${number}`,
     job_backup: '创建备份',
+    job_rescue: '从备用站点或备份取回丢失的数据',
     'job_recovery-metrics': '统计回收站、备份和备用站点',
     job_restore: '将存储桶恢复到之前的状态',
     job_site: '使备用站点与本站点保持一致',

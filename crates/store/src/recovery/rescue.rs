@@ -1,0 +1,164 @@
+//! Repairs blobs of which this store has no sound copy left, from the standby or from a backup.
+//!
+//! A blob never changes, and has the same id and checksums everywhere. So any copy is the right one, however old it is.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+
+use futures_util::StreamExt as _;
+use futures_util::TryStreamExt as _;
+use futures_util::stream;
+
+use super::backup::parts::BackedUpPart;
+use super::backup::parts::PARALLEL;
+use super::backup::parts::by_folder;
+use super::copier::rewrite::BlobRewriter;
+use super::copier::rewrite::BlobSource;
+use super::standby::message::SiteLink;
+use crate::base::BlobId;
+use crate::meta::keys;
+use crate::meta::records::BackupPlan;
+use crate::recovery::Recovery as _;
+use crate::recovery::RecoveryError;
+use crate::store::Error;
+use crate::store::Store;
+use crate::store::Throttle;
+use crate::store::transfer::blob::BlobSlice;
+
+/// The places that may have a copy of a lost blob.
+pub struct RescueSources<'a> {
+    store: &'a Store,
+    standby: Option<SiteLink>,
+    plans: Vec<BackupPlan>,
+}
+
+/// The result of an attempt to rescue some blobs.
+#[derive(Default)]
+pub struct RescueReport {
+    /// The blobs that no source has supplied. Those that another job had locked are not among them.
+    pub lost: BTreeSet<BlobId>,
+    /// Number of blobs that can be read again.
+    pub rescued: u64,
+    /// The last error of a source or of a write.
+    pub error: Option<RecoveryError>,
+}
+
+/// A blob on the standby, with its first slice.
+struct StandbyPart<'a> {
+    link: &'a SiteLink,
+    blob: BlobId,
+    first: BlobSlice,
+}
+
+impl BlobSource for StandbyPart<'_> {
+    async fn slice(&self, number: u32) -> Result<BlobSlice, RecoveryError> {
+        let slice =
+            if number == 0 { Some(self.first.clone()) } else { self.link.fetch(self.blob, number).await? };
+        slice.ok_or_else(|| format!("the part {} is damaged on both sites", self.blob).into())
+    }
+}
+
+impl<'a> RescueSources<'a> {
+    /// Returns `None` if there is no source, or while a volume is unreachable, because that may have the missing files.
+    pub async fn of(store: &'a Store) -> Result<Option<Self>, Error> {
+        let (state, plans) = (store.role().current().await?.state, store.backups().plans().await?);
+        let standby = match state.as_ref().and_then(|state| Some((state, state.standby.as_ref()?))) {
+            Some((state, url)) => Some(SiteLink::new(store, url, state).await?),
+            None => None,
+        };
+        let has_all_volumes = store.local_volumes.members().slots().iter().all(|slot| slot.answers());
+        Ok((has_all_volumes && (standby.is_some() || !plans.is_empty())).then_some(Self {
+            store,
+            standby,
+            plans,
+        }))
+    }
+
+    /// Asks each source for the blobs that are still lost. The failure of one does not stop the others.
+    pub async fn rescue<P: Throttle>(&self, lost: BTreeSet<BlobId>, throttle: &P) -> RescueReport {
+        let report = RefCell::new(RescueReport { lost, ..RescueReport::default() });
+        if let Some(link) = &self.standby
+            && let Err(error) = self.ask_standby(link, &report, throttle).await
+        {
+            report.borrow_mut().error = Some(error);
+        }
+        for plan in self.plans.iter().take_while(|_| !report.borrow().lost.is_empty()) {
+            if let Err(error) = self.ask_backup(plan, &report, throttle).await {
+                report.borrow_mut().error = Some(error);
+            }
+        }
+        report.into_inner()
+    }
+
+    async fn ask_standby<P: Throttle>(
+        &self,
+        link: &SiteLink,
+        report: &RefCell<RescueReport>,
+        throttle: &P,
+    ) -> Result<(), RecoveryError> {
+        let take = async |blob: BlobId| {
+            if let Some(first) = link.fetch(blob, 0).await? {
+                self.take(blob, &StandbyPart { link, blob, first }, report, throttle).await;
+            }
+            Ok(())
+        };
+        let lost = report.borrow().lost.clone();
+        stream::iter(lost).map(take).buffer_unordered(PARALLEL).try_collect().await
+    }
+
+    async fn ask_backup<P: Throttle>(
+        &self,
+        plan: &BackupPlan,
+        report: &RefCell<RescueReport>,
+        throttle: &P,
+    ) -> Result<(), RecoveryError> {
+        let (repository, mut listed) = (&self.store.backups().open(plan).await?, None);
+        let lost = Vec::from_iter(report.borrow().lost.iter().copied());
+        for blobs in by_folder(&lost) {
+            let slices = &*repository.part_folder(&mut listed, blobs[0]).await?;
+            let take = async |blob: BlobId| {
+                self.take(blob, &BackedUpPart { repository, slices, blob }, report, throttle).await
+            };
+            let present = blobs.iter().copied().filter(|blob| slices.is_complete(*blob));
+            stream::iter(present).for_each_concurrent(PARALLEL, take).await;
+        }
+        Ok(())
+    }
+
+    async fn take<P: Throttle>(
+        &self,
+        blob: BlobId,
+        source: &impl BlobSource,
+        report: &RefCell<RescueReport>,
+        throttle: &P,
+    ) {
+        let taken = self.rewrite(blob, source, throttle).await;
+        let mut report = report.borrow_mut();
+        match taken {
+            Ok(is_sound) => {
+                report.lost.remove(&blob);
+                report.rescued += u64::from(is_sound);
+            }
+            Err(error) => report.error = Some(error),
+        }
+    }
+
+    /// Writes a blob again, and takes it out of the repair queue. Returns `false` if another job has locked it.
+    async fn rewrite<P: Throttle>(
+        &self,
+        blob: BlobId,
+        source: &impl BlobSource,
+        throttle: &P,
+    ) -> Result<bool, RecoveryError> {
+        let (store, row) = (self.store, keys::repair(blob));
+        if !(BlobRewriter { store }).verify_or_rewrite(blob, source, throttle).await? {
+            return Ok(false);
+        }
+        if !store.is_shared() {
+            store.maintenance().repair_blob(blob, throttle).await?;
+        } else if let Some(task) = store.metadata.get(&row).await? {
+            store.maintenance().recheck_part(&(row, task), true, throttle).await?;
+        }
+        Ok(true)
+    }
+}
