@@ -106,9 +106,24 @@ pub(super) fn actions(past: &[PastVersion], now: &[Object], versioning: Versioni
         (None, Some(_)) => actions.push(RestoreAction::Delete),
         (Some(wanted), Some(latest))
             if has_same_content(&wanted.record, latest) && has_same_access(&wanted.record, latest) => {}
-        (Some(wanted), _) => actions.push(RestoreAction::Copy(wanted.clone())),
+        (Some(wanted), _) => actions.extend(make_latest(wanted, &after)),
     }
     actions
+}
+
+/// Returns the actions that make an earlier version the latest of `all`. An archived one cannot be copied, so the delete markers
+/// that hide it go instead, the latest last.
+fn make_latest(wanted: &PastVersion, all: &BTreeMap<u128, Object>) -> Vec<RestoreAction> {
+    let position = |version: &&Object| version.record.head.version.position();
+    let own = wanted.record.head.version.position();
+    let mut later = Vec::from_iter(all.values().filter(|version| position(version) > own));
+    later.sort_by_key(position);
+    let is_hidden = all.values().any(|version| position(&version) == own)
+        && later.iter().all(|version| version.record.head.is_delete_marker);
+    match wanted.record.body.archived.is_some() && is_hidden && !later.is_empty() {
+        true => later.into_iter().cloned().map(RestoreAction::RemoveMarker).collect(),
+        false => vec![RestoreAction::Copy(wanted.clone())],
+    }
 }
 
 /// Returns whether a client would get the same bytes and headers from two versions.

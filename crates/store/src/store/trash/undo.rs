@@ -50,6 +50,8 @@ pub(crate) enum RestoreAction {
     Copy(PastVersion),
     /// Gives an existing version its earlier metadata.
     Update(Object),
+    /// Deletes a delete marker, which uncovers the version behind it.
+    RemoveMarker(Object),
     /// Deletes the current object, as DeleteObject does.
     Delete,
 }
@@ -77,7 +79,9 @@ impl RestoreAction {
             Self::PutBack(past) | Self::Copy(past) if !past.record.head.is_delete_marker => {
                 Operation::CopyObject
             }
-            Self::PutBack(_) | Self::Copy(_) | Self::Delete => Operation::DeleteObject,
+            Self::PutBack(_) | Self::Copy(_) | Self::Delete | Self::RemoveMarker(_) => {
+                Operation::DeleteObject
+            }
             Self::Update(_) => Operation::PutObjectTagging,
         };
         let identity = Identity::Authenticated(Arc::new(Caller::main_root("")));
@@ -172,6 +176,10 @@ impl Trash<'_> {
             RestoreAction::Update(updated) => {
                 let Some(old) = self.store.objects().reread(updated).await? else { return Ok(false) };
                 change.update(old, updated.record.clone()).await?;
+            }
+            RestoreAction::RemoveMarker(marker) => {
+                let Some(marker) = self.store.objects().reread(marker).await? else { return Ok(false) };
+                change.remove(marker).await?;
             }
             RestoreAction::Delete if latest.is_none() => {}
             RestoreAction::Delete => drop(change.delete(latest, &key.bucket().owner, None).await?),
