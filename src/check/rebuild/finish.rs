@@ -26,6 +26,7 @@ use holdall_engines::meta::Transaction;
 use holdall_engines::meta::UsageDelta;
 use holdall_engines::meta::keys;
 use holdall_engines::meta::records;
+use holdall_engines::meta::records::BlobOwner;
 use holdall_engines::meta::records::Bucket;
 use holdall_engines::meta::records::Layout;
 use holdall_engines::meta::records::Object;
@@ -184,8 +185,9 @@ impl Finish<'_, '_> {
     /// object if no other object has the key. The others stay open.
     fn decide(&mut self, mut uploads_of_key: Vec<Candidate>) -> Result<(), Error> {
         uploads_of_key.sort_by_key(Candidate::written);
-        self.rebuilt.uploads_with_gaps +=
-            uploads_of_key.iter().filter(|candidate| candidate.has_gap()).count() as u64;
+        let mut appends = Vec::from_iter(
+            uploads_of_key.extract_if(.., |candidate| BlobOwner::is_append(candidate.upload.id)),
+        );
         let chosen = uploads_of_key.iter().rposition(|candidate| !candidate.has_gap());
         if self.options.include_uploads
             && let Some(chosen) = chosen
@@ -197,32 +199,77 @@ impl Finish<'_, '_> {
                 Some(_) => uploads_of_key.push(candidate),
             }
         }
+        self.join_appends(&mut appends)?;
+        uploads_of_key.append(&mut appends);
+        self.rebuilt.uploads_with_gaps +=
+            uploads_of_key.iter().filter(|candidate| candidate.has_gap()).count() as u64;
         self.rebuilt.open_uploads += uploads_of_key.len() as u64;
         Ok(())
     }
 
+    /// Extends the object of a key with the chain of its appends. Those that do not continue it stay in the list.
+    fn join_appends(&mut self, appends: &mut Vec<Candidate>) -> Result<(), Error> {
+        let Some((bucket, key)) = appends.first().map(|first| (first.bucket, first.upload.key.clone()))
+        else {
+            return Ok(());
+        };
+        let (row, mut transaction) = (keys::current(bucket, &key), Transaction::new());
+        let Some(Stored { record: mut object, .. }) =
+            self.meta().get::<Object>(&row, ReadLevel::Any)?.into_option()
+        else {
+            return Ok(());
+        };
+        let (mut entries, size) = (entries_of(&object), object.head.size);
+        while let Some(next) = appends.iter().position(|append| append.continues(&object, &entries)) {
+            let append = appends.remove(next);
+            append.move_parts(&mut transaction, &row);
+            let number = entries.len() as u16 + 1;
+            entries.extend(append.entries().into_iter().map(|entry| PartEntry { number, ..entry }));
+            (object.head.etag, object.head.modified) =
+                (ETag::multipart(entries.iter().map(|part| part.md5)), append.written());
+            object.head.size = entries.iter().map(|part| part.size).sum();
+        }
+        if appends.iter().any(|append| append.written() >= object.head.modified) {
+            let name = self.batch.buckets.get(&bucket).map_or("", |bucket| bucket.name.as_str());
+            self.rebuilt.assume(|| {
+                format!(
+                    "{name}/{}: the first {} bytes; later appends are open uploads",
+                    printable(&key),
+                    object.head.size
+                )
+            });
+        }
+        if object.head.size == size {
+            return Ok(());
+        }
+        (object.body.layout, object.body.checksum) =
+            (self.layout(&mut transaction, &entries), checksum_of(&entries));
+        object.head.checksum =
+            object.body.checksum.as_ref().map(|checksum| (checksum.checksum.algorithm(), checksum.kind));
+        transaction.count(bucket, UsageDelta::new(0, (object.head.size - size) as i64));
+        self.rebuilt.bytes += object.head.size - size;
+        transaction.put(row, &object);
+        commit(self.meta(), transaction)
+    }
+
+    /// Returns the layout of an object with these parts, and adds its manifest to the transaction if it needs one.
+    fn layout(&self, transaction: &mut Transaction, entries: &[PartEntry]) -> Layout {
+        if entries.len() <= records::PARTS_IN_ROW_MAX {
+            return Layout::Parts(entries.to_vec());
+        }
+        let mut id = [0; 16];
+        self.entropy.fill(&mut id);
+        let id = BlobId::from_bytes(id);
+        transaction.put_inline(id, &records::encode_manifest(entries));
+        Layout::Manifest { id, count: entries.len() as u16 }
+    }
+
     fn complete(&mut self, row: RowKey, candidate: Candidate) -> Result<(), Error> {
         let mut transaction = Transaction::new();
-        for (part_row, part) in &candidate.parts {
-            if let PartBody::Blob(blob) = part.record.body {
-                transaction.delete(keys::blobref(blob, part_row));
-                transaction.put_empty(keys::blobref(blob, &row));
-            }
-            transaction.delete(part_row.clone());
-        }
-        transaction.delete(candidate.row.clone());
+        candidate.move_parts(&mut transaction, &row);
         let bucket = candidate.bucket;
         let entries = candidate.entries();
-        let layout = match entries.len() <= records::PARTS_IN_ROW_MAX {
-            true => Layout::Parts(entries.clone()),
-            false => {
-                let mut id = [0; 16];
-                self.entropy.fill(&mut id);
-                let id = BlobId::from_bytes(id);
-                transaction.put_inline(id, &records::encode_manifest(&entries));
-                Layout::Manifest { id, count: entries.len() as u16 }
-            }
-        };
+        let layout = self.layout(&mut transaction, &entries);
         let key = candidate.upload.key.clone();
         let object = candidate.object(&entries, layout);
         transaction.count(bucket, UsageDelta::new(1, object.head.size as i64));
@@ -260,6 +307,38 @@ struct Candidate {
 impl Candidate {
     fn is_same_key(&self, other: &Self) -> bool {
         (self.bucket, &self.upload.key) == (other.bucket, &other.upload.key)
+    }
+
+    /// Deletes the rows of the upload, and lets an object reference its parts.
+    fn move_parts(&self, transaction: &mut Transaction, object: &RowKey) {
+        for (row, part) in &self.parts {
+            if let PartBody::Blob(blob) = part.record.body {
+                transaction.delete(keys::blobref(blob, row));
+                transaction.put_empty(keys::blobref(blob, object));
+            }
+            transaction.delete(row.clone());
+        }
+        transaction.delete(self.row.clone());
+    }
+
+    /// Returns whether this is an append to an object with these parts.
+    fn continues(&self, object: &Object, entries: &[PartEntry]) -> bool {
+        let names = |etag| {
+            self.upload.id
+                == BlobOwner::append_id(
+                    self.bucket,
+                    &self.upload.key,
+                    etag,
+                    object.body.encryption.as_deref(),
+                )
+        };
+        self.written() >= object.head.modified
+            && match entries {
+                [] => false,
+                // An append can have created the object, which then had the ETag of one part.
+                [only] => names(object.head.etag) || names(ETag::multipart([only.md5].into_iter())),
+                _ => names(object.head.etag),
+            }
     }
 
     /// Returns the date of the last part.
@@ -305,6 +384,22 @@ impl Candidate {
                 ..ObjectBody::new(layout)
             },
         }
+    }
+}
+
+/// Returns the parts that the row of an object lists. The list is empty if they are in a manifest.
+fn entries_of(Object { head, body }: &Object) -> Vec<PartEntry> {
+    let checksum = body.checksum.as_ref().map(|checksum| checksum.checksum.clone());
+    match &body.layout {
+        Layout::Blob(blob) => vec![PartEntry {
+            number: 1,
+            size: head.size,
+            md5: head.etag.md5(),
+            checksum,
+            body: PartBody::Blob(*blob),
+        }],
+        Layout::Parts(entries) => entries.clone(),
+        _ => Vec::new(),
     }
 }
 

@@ -2,6 +2,8 @@
 
 use serde::Deserialize;
 use serde::Serialize;
+use sha2::Digest as _;
+use sha2::Sha256;
 
 use super::ContentHeaders;
 use super::Encryption;
@@ -10,7 +12,9 @@ use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::base::UploadId;
 use crate::meta::codec;
+use crate::meta::transfer;
 use crate::s3::checksum::Checksum;
+use crate::s3::etag::ETag;
 
 /// Owner section of a part file. Size, MD5 and time of writing are in the footer of the file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,7 +25,7 @@ pub struct BlobOwner {
     pub bucket_name: String,
     /// Key of the object.
     pub key: String,
-    /// Multipart upload and part number. `None` for objects that were written in one piece.
+    /// Multipart upload and part number. `None` for objects that were written in one piece. An append is part 2 of an upload of its own.
     pub part: Option<(UploadId, u16)>,
     /// Time when the object or upload was begun.
     pub begun: Timestamp,
@@ -48,7 +52,26 @@ impl Record for BlobOwner {
     }
 }
 
+/// First bytes of the upload id of an append. Those of real uploads are random.
+const APPEND: [u8; 6] = *b"append";
+
 impl BlobOwner {
+    /// Returns the upload id for bytes that are appended to an object. It is a digest of that object, so a rebuild joins them
+    /// to no other content.
+    #[doc(hidden)]
+    pub fn append_id(bucket: BucketId, key: &str, etag: ETag, encryption: Option<&Encryption>) -> UploadId {
+        let (digest, mut id) = (Sha256::digest(transfer::encode(&(bucket, key, etag, encryption))), [0; 16]);
+        id.copy_from_slice(&digest[..16]);
+        id[..APPEND.len()].copy_from_slice(&APPEND);
+        UploadId::from_bytes(id)
+    }
+
+    /// Returns whether an upload id is that of an append.
+    #[doc(hidden)]
+    pub fn is_append(id: UploadId) -> bool {
+        id.as_bytes().starts_with(&APPEND)
+    }
+
     /// Encodes the section: `format (1) | record (postcard)`.
     pub fn encode(&self) -> Vec<u8> {
         // Serialising into memory fails only for types that cannot be serialised at all.

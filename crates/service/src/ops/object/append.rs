@@ -16,6 +16,7 @@ use crate::store::CommittedObject;
 use crate::store::NewObject;
 use crate::store::StageOptions;
 use crate::store::records;
+use crate::store::records::BlobOwner;
 
 use super::BODY_BYTES_MAX;
 use super::ObjectRef;
@@ -71,10 +72,10 @@ pub async fn run(
         None => call.encrypt(&bucket, &mut new, &requested).await?,
     };
     let parts = current.as_ref().and_then(|current| current.record.body.layout.parts_count()).unwrap_or(0);
+    let owner = continuing(call.blob_owner(&bucket, &input.key, &new), current.as_ref().map(|it| &it.record));
     // An append changes no tags.
     let tags = current.map_or_else(|| new.tags.clone(), |current| current.record.body.tags);
     let room = call.room_for(&bucket, BodyPlace::End(offset, parts), body.length()).await?;
-    let owner = call.blob_owner(&bucket, &input.key, &new);
     let algorithm = input.algorithm.or(existing_checksum.map(|(algorithm, _)| algorithm));
     let options = StageOptions { max_bytes: BODY_BYTES_MAX, algorithm, owner, cipher };
     let staged = room.stage(body, options).await?;
@@ -96,6 +97,14 @@ pub async fn run(
         AppendOutcome::Archived => Err(archived_error("appended to")),
         AppendOutcome::TooManyParts => Err(Error::new(ErrorCode::TooManyParts)),
     }
+}
+
+/// Names the content that the new bytes continue in the owner section of their part file.
+fn continuing(owner: BlobOwner, current: Option<&records::Object>) -> BlobOwner {
+    let etag = current.filter(|current| current.head.size > 0).map(|current| current.head.etag);
+    let id =
+        etag.map(|etag| BlobOwner::append_id(owner.bucket, &owner.key, etag, owner.encryption.as_deref()));
+    BlobOwner { part: id.map(|id| (id, 2)), ..owner }
 }
 
 /// Refuses attributes that differ from those of the object. An append keeps them, so it must not meet a policy with others.
