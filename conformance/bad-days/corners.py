@@ -12,6 +12,7 @@ from place import Place
 from place import call
 from place import check
 from place import scratch
+from place import started
 from process import until
 from record import VERSIONING
 from record import Record
@@ -23,14 +24,6 @@ import server as holdall
 from s3 import Interrupted
 
 TAGS = b"<Tagging><TagSet><Tag><Key>colour</Key><Value>red</Value></Tag></TagSet></Tagging>"
-
-
-def started(place: Place, **settings: str) -> Record:
-    """Starts the server with further settings, and creates a bucket."""
-    place.server.settings |= settings
-    place.server.start()
-    ask(place.client(), "PUT", "/photos")
-    return Record(place.client)
 
 
 def configure(place: Place, path: str, name: str, document: bytes) -> None:

@@ -21,6 +21,7 @@ from others import Minio
 from postgres import Postgres
 from process import ROOT
 from process import until
+from record import Record
 from several import add_further
 from several import command
 from several import further_nodes
@@ -155,6 +156,14 @@ class Place:
         """Stops the server, and checks its rows, counters and files."""
         equal(self.server.stop(), 0, "the exit code of the server")
         self.type("holdall check $VOLUMES")
+
+
+def started(place: Place, **settings: str) -> Record:
+    """Starts the server with further settings, and creates a bucket."""
+    place.server.settings |= settings
+    place.server.start()
+    ask(place.client(), "PUT", "/photos")
+    return Record(place.client)
 
 
 def call(place: Place, key: tuple[str, str], method: str, name: str, document: Document) -> Document:

@@ -22,7 +22,8 @@ RUST = f"python3 tests/runner/rust.py {ARTIFACTS}"
 UNITTESTS = "python3 tests/runner/unittests.py"
 
 JAVA = ("javac:default-jdk-headless", "mvn:maven")
-DISK_TOOLS = ("mkfs.ext4:e2fsprogs", "mkfs.btrfs:btrfs-progs", "mkfs.xfs:xfsprogs", "strace:strace", "/usr/lib/*/faketime:libfaketime")
+FAKETIME = "/usr/lib/*/faketime:libfaketime"
+DISK_TOOLS = ("mkfs.ext4:e2fsprogs", "mkfs.btrfs:btrfs-progs", "mkfs.xfs:xfsprogs", "strace:strace", FAKETIME)
 
 # Without a PostgreSQL on this machine (exit code 77), its tests are skipped one by one.
 WITH_POSTGRES = """
@@ -101,7 +102,7 @@ STEPS = [
          after=("build", "cargo"), packages=DISK_TOOLS, cleanup="conformance/drills/torture.py --clean", limit=3600),
     clients("features", TEST),
     clients("boto3", TEST),
-    clients("bad-days", TEST, suites="bad-days/table bad-days/corners", load=0.5),
+    clients("bad-days", TEST, suites="bad-days/table bad-days/corners bad-days/history", load=0.5, packages=(FAKETIME,)),
     clients("webdav", TEST, suites="webdav/clients webdav/rules webdav/desktops webdav/sync"),
     clients("identity", TEST, load=0.5),
     clients("browser", TEST, suites="console/essentials", packages=("chromium:chromium",)),

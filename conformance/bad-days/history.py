@@ -1,0 +1,229 @@
+"""Ways back on damaged data, with a wrong clock, and beside another copy of the deployment."""
+
+import glob
+import pathlib
+import shutil
+
+import checks
+from checks import equal
+from checks import true
+from others import Minio
+from place import Place
+from place import check
+from place import scratch
+from place import started
+from process import until
+from record import VERSIONING
+from record import moment
+from record import with_md5
+from versions import ask
+
+import server as holdall
+
+COLD = {"x-amz-storage-class": "GLACIER_IR"}
+
+
+def part_files(place: Place) -> list[pathlib.Path]:
+    """Returns the part files on the volumes, or the files of the part store."""
+    return list(place.folder.glob("**/parts/*/**/part.1" if place.shared else "disk*/blobs/*/*"))
+
+
+def destroy_parts(place: Place) -> None:
+    """Damages all part files while the server is stopped."""
+    place.server.stop()
+    true(bool(part_files(place)), "there are parts")
+    for path in part_files(place):
+        if place.shared:
+            shutil.rmtree(path.parents[1])
+        else:
+            path.write_bytes(b"damage")
+    place.server.start()
+
+
+def backup_ids(place: Place) -> list[str]:
+    """Returns the ids in the target, oldest first."""
+    return [backup["id"] for backup in place.json("holdall backup list $BACKUP")["backups"]]
+
+
+def paused_jobs(place: Place) -> set[str]:
+    """Returns the names of the jobs that are paused or held."""
+    return {job["name"] for job in place.json("holdall job list")["jobs"] if job["state"] == "paused"}
+
+
+def archive_settings(minio: Minio) -> dict[str, str]:
+    """Creates the bucket of an archive."""
+    ask(minio.client(), "PUT", "/cold")
+    return {"HOLDALL_ARCHIVE_ENDPOINT": f"http://127.0.0.1:{minio.port}", "HOLDALL_ARCHIVE_BUCKET": "cold",
+            "HOLDALL_ARCHIVE_ACCESS_KEY": holdall.ACCESS_KEY, "HOLDALL_ARCHIVE_SECRET_KEY": holdall.SECRET_KEY}
+
+
+@check("a primary on an old snapshot changes neither its standby nor its backups until the operator says so")
+def old_snapshot(_: None) -> None:
+    with scratch() as (folder, ends):
+        first, second = Place(folder / "first", ends), Place(folder / "second", ends)
+        record = started(first)
+        second.server.start()
+        first.type(f"holdall site add {second.admin_url}\nholdall backup create $BACKUP --keep 1")
+        first.server.stop()
+        first.type("mkdir snapshot; cp -a $VOLUMES snapshot")
+        first.server.start()
+        record.put("later", 100_000)
+        first.type("holdall backup create $BACKUP")
+        first.await_standby()
+        first.server.stop()
+        first.type("rm -r $VOLUMES; mv snapshot/* .")
+        first.server.start()
+        until("the hold", lambda: "replication" in paused_jobs(first))
+        for command in ("status", "backup create $BACKUP", f"site add {second.admin_url}"):
+            true("later state" in first.type(f"holdall {command}", code=1), command)
+        record.compare(second.client)
+        first.type(f"holdall backup create $BACKUP --take-over\nholdall site add {second.admin_url} --force")
+        true("later" in second.type("holdall trash list photos"), "the standby keeps the newer object")
+        until("the end of the hold", lambda: not paused_jobs(first) and first.json("holdall status")["healthy"])
+
+
+def rescue(shared: bool) -> None:
+    """Loses all parts, of which the backup has some and the standby the others."""
+    with scratch() as (folder, ends):
+        first, second = Place(folder / "first", ends, shared), Place(folder / "second", ends)
+        record = started(first)
+        record.put("backed up", 5_000_000)
+        second.server.start()
+        first.type(f"holdall site add {second.admin_url}\nholdall backup create $BACKUP")
+        destroy_parts(second)
+        record.put("on the standby", 5_000_000)
+        first.await_standby()
+        destroy_parts(first)
+        first.type("holdall job start scrub")
+        until("the rescue", lambda: any(job["name"] == "rescue" and job["done_items"] >= 2 for job in first.json("holdall job list")["jobs"]))
+        record.compare()
+        until("an empty queue", lambda: first.json("holdall status")["redundancy"]["queued"] == 0)
+
+
+check("lost parts come back from a backup and from the standby")(lambda _: rescue(False))
+check("lost parts come back in shared mode")(lambda _: rescue(True))
+
+
+@check("one damaged object stops neither the backups of the others nor the writes after a handover that it prevents")
+def damaged_object(_: None) -> None:
+    with scratch() as (folder, ends):
+        first, second, new = (Place(folder / name, ends) for name in ("first", "second", "new"))
+        record = started(first)
+        second.server.start()
+        first.type(f"holdall site add {second.admin_url}\nholdall backup create $BACKUP --keep 1")
+        second.server.stop()
+        complete = backup_ids(first)
+        record.put("damaged", 300_000)
+        destroy_parts(first)
+        record.put("sound", 300_000)
+        for command in ("create", "create", "verify"):
+            true("damaged" in first.type(f"holdall backup {command} $BACKUP", code=1), "the object is named")
+        equal(backup_ids(first)[:-1], complete, "the last complete backup")
+        new.type(f"holdall backup restore {first.variables['BACKUP']} $VOLUMES --skip-damaged", code=1)
+        new.server.start()
+        equal(ask(new.client(), "GET", "/photos/sound")[1], ask(first.client(), "GET", "/photos/sound")[1], "the sound object")
+        second.server.start()
+        until("the contact", lambda: second.client().request("HEAD", "/photos/sound")[0] == 200)
+        true("cannot hand over" in second.type("holdall site promote", code=1), "the refusal")
+        until("a write", lambda: first.client().request("PUT", "/photos/damaged")[0] == 200)
+        first.await_standby()
+        true("has not handed over" not in second.type("holdall site promote"), "the handover")
+
+
+@check("a start with a fast clock empties no trash, and backups go on after its correction")
+def fast_clock(_: None) -> None:
+    libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+    if not libraries:
+        raise checks.Skipped("needs libfaketime")
+    with scratch() as (folder, ends):
+        place = Place(folder / "first", ends)
+        record = started(place, HOLDALL_TRASH="7d", LD_PRELOAD=libraries[0], FAKETIME="+0", FAKETIME_DONT_FAKE_MONOTONIC="1", NO_FAKE_STAT="1")
+        record.put("deleted", 100)
+        record.delete(["deleted"])
+        place.type("holdall backup create $BACKUP --every 1h")
+        for count, (offset, held) in enumerate([("+400d", {"trash", "lifecycle", "events"}), ("+0", set())], 2):
+            place.server.stop()
+            place.server.settings["FAKETIME"] = offset
+            place.server.start()
+            wanted = (count, held, not held)
+            until(offset, lambda wanted=wanted:  # type: ignore[misc]
+                  (len(backup_ids(place)), paused_jobs(place), place.json("holdall status")["healthy"]) == wanted)
+        place.type("holdall trash restore photos/deleted")
+
+
+@check("archived content outlasts a delete marker, a deletion after a backup, and a trial of that backup")
+def archived(_: None) -> None:
+    with scratch() as (folder, ends), Minio(folder) as minio:
+        first, trial, settings = Place(folder / "first", ends), Place(folder / "trial", ends), archive_settings(minio)
+        record = started(first, **settings)
+        ask(first.client(), "PUT", "/photos", {"versioning": ""}, VERSIONING, with_md5(VERSIONING))
+        record.put("cold", 200_000, headers=COLD)
+        until("the move", lambda: not part_files(first))
+        before, files = moment(), minio.client().list("cold")
+        ask(first.client(), "DELETE", "/photos/cold")
+        first.type(f"holdall restore photos --to {before} --yes\nholdall backup create $BACKUP")
+        ask(first.client(), "PUT", "/photos/later", None, bytes(200_000), COLD)
+        until("the second move", lambda: not part_files(first))
+
+        def delete_version(place: Place, key: str) -> None:
+            ask(place.client(), "DELETE", key, {"versionId": ask(place.client(), "HEAD", key)[0]["x-amz-version-id"]})
+
+        delete_version(first, "/photos/cold")
+        delete_version(first, "/photos/later")
+        until("the deletion of the object that no backup has", lambda: minio.client().list("cold") == files)
+        trial.type(f"holdall backup restore {first.variables['BACKUP']} $VOLUMES")
+        trial.server.settings |= settings
+        trial.server.start()
+        record.compare(trial.client)
+        delete_version(trial, "/photos/cold")
+        until("the hold", lambda: paused_jobs(trial) == {"lifecycle", "trash", "events", "archive", "replication", "event-delivery"})
+        true("holdall adopt" in trial.type("holdall status", code=1), "the advice")
+        trial.type("holdall adopt", "no", code=1)
+        equal(minio.client().list("cold"), files, "the archive before the adoption")
+        trial.type("holdall adopt", "adopt")
+        until("the deletion", lambda: not minio.client().list("cold"))
+
+
+@check("targets that would be lost with the server are refused, and the next backup frees the space of a deleted one")
+def targets(_: None) -> None:
+    with scratch() as (folder, ends):
+        place, backup = Place(folder / "first", ends), folder / "first" / "backup"
+        record = started(place)
+        keys = f"--access-key {holdall.ACCESS_KEY} --secret-key {holdall.SECRET_KEY}"
+        (place.folder / "link").symlink_to(place.volumes[0])
+        for target in ("link/backup", f"s3+http://photos@127.0.0.1:{place.server.port}/backup {keys}"):
+            true("would be lost" in place.type(f"holdall backup create {target}", code=1), target)
+        record.put("deleted", 200_000)
+        true("7 daily" in place.type("holdall backup create $BACKUP --keep 5 --keep-daily 7"), "the retention")
+        record.delete(["deleted"])
+        place.type(f"holdall backup delete $BACKUP --id {backup_ids(place)[0]} --id typo --yes", code=1)
+        place.type(f"holdall backup delete $BACKUP --id {backup_ids(place)[0]}\nholdall backup create $BACKUP", "delete")
+        equal((len(backup_ids(place)), list(backup.glob("parts/*/*"))), (1, []), "backups and parts")
+        shutil.rmtree(backup)
+        true("mounted" in place.type("holdall backup create $BACKUP", code=1), "a known target is empty")
+        place.type("holdall backup create $BACKUP --take-over")
+
+
+@check("a rebuild of the metadata joins appends, and names an object that ends at a lost one")
+def appends(_: None) -> None:
+    with scratch() as (folder, ends):
+        place, pieces = Place(folder / "first", ends), [checks.random_bytes(70_000 + number) for number in range(18)]
+        started(place)
+        objects = {"long": pieces, "secret": pieces[:3], "gap": [*pieces[:2], b"inline", pieces[2]], "replaced": pieces[:2]}
+        for key, own in objects.items():
+            for number, piece in enumerate(own):
+                offset = {"x-amz-write-offset-bytes": str(sum(map(len, own[:number])))}
+                first = {"x-amz-server-side-encryption": "AES256"} if key == "secret" else offset
+                ask(place.client(), "PUT", f"/photos/{key}", None, piece, offset if number else first)
+        place.type("holdall job pause reclaim")
+        ask(place.client(), "PUT", "/photos/replaced", None, pieces[0])
+        place.server.stop()
+        true("photos/gap: the first 140001 bytes" in place.type("rm -r disk*/meta\nholdall check --rebuild-metadata --yes $VOLUMES"), "the gap")
+        place.server.start()
+        for key, count in (("long", 18), ("secret", 3), ("gap", 2), ("replaced", 1)):
+            true(ask(place.client(), "GET", f"/photos/{key}")[1] == b"".join(pieces[:count]), key)
+        place.check()
+
+
+if __name__ == "__main__":
+    checks.main("bad days, history", None)
