@@ -1,5 +1,6 @@
 """Ways back on damaged data, with a wrong clock, and beside another copy of the deployment."""
 
+import datetime
 import glob
 import pathlib
 import shutil
@@ -7,6 +8,7 @@ import shutil
 import checks
 from checks import equal
 from checks import true
+from code_blocks import commands_of
 from others import Minio
 from place import Place
 from place import check
@@ -17,10 +19,14 @@ from record import VERSIONING
 from record import moment
 from record import with_md5
 from versions import ask
+from versions import list_versions
 
 import server as holdall
+from s3 import Client
 
 COLD = {"x-amz-storage-class": "GLACIER_IR"}
+LOCK_RULE = (b"<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention><Mode>COMPLIANCE</Mode>"
+             b"<Days>30</Days></DefaultRetention></Rule></ObjectLockConfiguration>")
 
 
 def part_files(place: Place) -> list[pathlib.Path]:
@@ -48,6 +54,14 @@ def backup_ids(place: Place) -> list[str]:
 def paused_jobs(place: Place) -> set[str]:
     """Returns the names of the jobs that are paused or held."""
     return {job["name"] for job in place.json("holdall job list")["jobs"] if job["state"] == "paused"}
+
+
+def shifted_clock() -> dict[str, str]:
+    """Returns the environment of a process whose wall clock is off by FAKETIME."""
+    libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+    if not libraries:
+        raise checks.Skipped("needs libfaketime")
+    return {"LD_PRELOAD": libraries[0], "FAKETIME": "+0", "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1"}
 
 
 def archive_settings(minio: Minio) -> dict[str, str]:
@@ -132,12 +146,9 @@ def damaged_object(_: None) -> None:
 
 @check("a start with a fast clock empties no trash, and backups go on after its correction")
 def fast_clock(_: None) -> None:
-    libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
-    if not libraries:
-        raise checks.Skipped("needs libfaketime")
     with scratch() as (folder, ends):
         place = Place(folder / "first", ends)
-        record = started(place, HOLDALL_TRASH="7d", LD_PRELOAD=libraries[0], FAKETIME="+0", FAKETIME_DONT_FAKE_MONOTONIC="1", NO_FAKE_STAT="1")
+        record = started(place, HOLDALL_TRASH="7d", **shifted_clock())
         record.put("deleted", 100)
         record.delete(["deleted"])
         place.type("holdall backup create $BACKUP --every 1h")
@@ -202,6 +213,49 @@ def targets(_: None) -> None:
         shutil.rmtree(backup)
         true("mounted" in place.type("holdall backup create $BACKUP", code=1), "a known target is empty")
         place.type("holdall backup create $BACKUP --take-over")
+
+
+@check("a locked bucket restores the deployment after a thief has deleted all that it allows, later than its retention")
+def stolen_server(_: None) -> None:
+    with scratch() as (folder, ends):
+        first, target, new = (Place(folder / name, ends) for name in ("first", "target", "new"))
+        clock = shifted_clock()
+        record = started(first, **clock)
+        started(target, **clock)
+        ask(target.client(), "PUT", "/backups", headers={"x-amz-bucket-object-lock-enabled": "true"})
+        ask(target.client(), "PUT", "/backups", {"object-lock": ""}, LOCK_RULE, with_md5(LOCK_RULE))
+        for place in (first, new):
+            place.variables |= {"BACKUP": f"s3+http://backups@127.0.0.1:{target.server.port}/site",
+                                "HOLDALL_BACKUP_ACCESS_KEY": holdall.ACCESS_KEY, "HOLDALL_BACKUP_SECRET_KEY": holdall.SECRET_KEY}
+
+        def on_day(day: int, place: Place) -> Client:
+            client = place.client()
+            client.skew = lambda: day * 86400
+            return client
+
+        def go_to(day: int) -> None:
+            record.connect = lambda: on_day(day, first)
+            for place in (first, target):
+                place.server.stop()
+                place.server.settings["FAKETIME"] = f"+{day}d"
+                place.server.start()
+
+        # The locks are renewed on day 25, and the file of day 26 needs a longer one than it gets by default.
+        for day in (0, 25, 26, 30):
+            go_to(day)
+            record.put(f"day {day}", 100_000)
+            true("locked until" in first.type("holdall backup create $BACKUP --keep 1"), "the date")
+        go_to(59)
+        thief = on_day(59, target)
+        for key, version, *_rest in list_versions(thief, "backups"):
+            thief.request("DELETE", f"/backups/{key}", {"versionId": version})
+            ask(thief, "PUT", f"/backups/{key}", None, b"ransom", with_md5(b"ransom"))
+            ask(thief, "DELETE", f"/backups/{key}")
+        new.variables |= {**clock, "FAKETIME": "+59d", "TIME": (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=58)).isoformat()}
+        true("--as-of" in new.type("holdall backup list $BACKUP", code=1), "the advice")
+        new.type(commands_of("backup.md", "restore from a locked bucket"))
+        new.server.start()
+        record.compare(new.client)
 
 
 @check("a rebuild of the metadata joins appends, and names an object that ends at a lost one")

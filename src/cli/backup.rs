@@ -23,7 +23,9 @@ use super::terminal::say_aside;
 use crate::cli::human;
 use crate::cli::settings;
 use crate::server;
+use holdall_core::base::Timestamp;
 use holdall_core::config;
+use holdall_core::s3::date;
 use holdall_core::sys::machine::Machine;
 use holdall_core::sys::timer;
 use holdall_front::api::admin::recovery::wire::BackupDocument;
@@ -76,6 +78,9 @@ pub(super) struct BackupArgs {
     /// Region of a bucket [default: us-east-1]
     #[arg(long, value_name = "NAME", env = "HOLDALL_BACKUP_REGION", global = true)]
     target_region: Option<String>,
+    /// List, verify or restore what a bucket with versioning had got by this date, also if it was deleted or overwritten since
+    #[arg(long, value_name = "DATE", value_parser = parse_date, global = true)]
+    as_of: Option<Timestamp>,
     #[command(subcommand)]
     command: BackupCommand,
 }
@@ -201,9 +206,14 @@ impl BackupArgs {
             access_key: self.access_key.clone(),
             secret_key: self.secret_key.clone().map(Zeroizing::new),
             region: self.target_region.clone(),
+            as_of: self.as_of,
             passphrase: passphrase.map(|text| Zeroizing::new(text.trim_end_matches(['\r', '\n']).to_owned())),
         })
     }
+}
+
+fn parse_date(text: &str) -> Result<Timestamp, &'static str> {
+    date::parse_iso(text).ok_or("it is no date with its zone, such as 2026-05-01T14:30:00Z")
 }
 
 /// Returns the name under which the server knows a target.
@@ -222,7 +232,13 @@ fn location(text: &str) -> anyhow::Result<String> {
 
 /// Runs `holdall backup`.
 pub(super) fn run(args: &BackupArgs) -> anyhow::Result<()> {
-    let remote = || AdminClient::new(&args.remote);
+    let remote = || {
+        ensure!(
+            args.as_of.is_none(),
+            "--as-of is for `list TARGET`, `verify` and the restore of a whole backup"
+        );
+        AdminClient::new(&args.remote)
+    };
     match &args.command {
         BackupCommand::Create { target, every, keep, periods, no_read_back, take_over } => {
             let PeriodArgs { hourly, daily, weekly, monthly } = *periods;
@@ -297,6 +313,13 @@ fn create(remote: &mut AdminClient, options: &RemoteArgs, request: &NewBackup) -
     ));
     archive_note(backup).into_iter().for_each(|note| text.push(note));
     retention(&plan).iter().for_each(|keep| text.push(format_args!("Only the newest {keep} are kept.")));
+    match &plan.locked_until {
+        Some(until) => text.push(format_args!("Its files are locked until {until}.")),
+        None if plan.target.contains("://") => {
+            text.push("Its files have no object lock, or the key lacks s3:GetObjectRetention.")
+        }
+        None => {}
+    }
     plan.next.iter().for_each(|next| text.push(format_args!("The next one is due at {next}.")));
     if plan.target.starts_with('/')
         && Path::new(&plan.target).join("backups").join(&backup.id).try_exists().is_ok_and(|exists| !exists)

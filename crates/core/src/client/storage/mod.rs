@@ -5,6 +5,7 @@ mod http;
 mod range_body;
 mod refusal;
 pub mod s3;
+mod s3_versions;
 pub mod url;
 
 use std::ops::Range;

@@ -53,8 +53,8 @@ pub struct RemoteBucket {
 
 /// Storage in a bucket.
 pub struct BucketClient {
-    client: S3Client,
-    server: S3Endpoint,
+    pub(super) client: S3Client,
+    pub(super) server: S3Endpoint,
     bucket: String,
     prefix: String,
     rate_min: u64,

@@ -135,6 +135,7 @@ pub use profile::PlaceNames;
 pub use profile::SecondFactor;
 pub use profile::SessionList;
 pub use profile::UserProfile;
+pub use recovery::BackupLocks;
 pub use recovery::BackupPlan;
 pub use recovery::BackupSummary;
 pub use recovery::DeclinedHandover;

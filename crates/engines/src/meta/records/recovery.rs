@@ -36,17 +36,27 @@ pub struct BackupPlan {
     pub periods: [u32; 4],
     /// Id of the repository that the last request has found at the target.
     pub repository: String,
-    /// Description of the objects that the last backup could not read.
+    /// Description of the objects or the locks that the last backup lacks. Another attempt at once would not help.
     pub omission: Option<String>,
     /// No backup in the target is earlier than the first time. None that has begun is later than the second.
     pub span: (Timestamp, Timestamp),
+    /// `None` unless the target is a bucket with object lock.
+    pub locks: Option<BackupLocks>,
+}
+
+/// The object locks in a backup target, by its clock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupLocks {
+    pub until: Timestamp,
+    /// The files from before this time have that expiry date.
+    pub written_before: Timestamp,
 }
 
 impl Record for BackupPlan {
     const FORMAT: u8 = 2;
 
     fn added_since(format: u8) -> usize {
-        if format < 2 { 8 } else { 0 }
+        if format < 2 { 9 } else { 0 }
     }
 }
 

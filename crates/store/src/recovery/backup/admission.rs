@@ -115,7 +115,7 @@ impl Backups<'_> {
                 };
                 threads.run(find).await?.map(|volume| format!("the volume {}", volume.path.display()))
             }
-            TargetFiles::Bucket(client) => {
+            TargetFiles::Bucket(client) | TargetFiles::Versions(client, _) => {
                 self.is_own_bucket(&files, client.location()).await?.then(|| "this deployment".to_owned())
             }
         };

@@ -16,6 +16,7 @@
 mod admission;
 pub(crate) mod catalog;
 mod create;
+mod locks;
 pub(super) mod parts;
 mod prune;
 pub mod repository;
@@ -98,6 +99,7 @@ impl Backups<'_> {
                 reads_back: options.reads_back,
                 requested: Some(now),
                 repository: repository.salt.clone(),
+                locks: old.locks.filter(|_| old.repository == repository.salt),
                 failure: None,
                 ..old
             })
@@ -125,11 +127,11 @@ impl Backups<'_> {
             None => tracing::info!(target = plan.name, "a backup is complete"),
         }
         let record = |now: Option<BackupPlan>| {
-            let (now, BackupPlan { last, failure, omission, span, .. }) = (now?, after.clone());
+            let (now, BackupPlan { last, failure, omission, span, locks, .. }) = (now?, after.clone());
             // A request that came during the backup wants a later moment.
             let requested = now.requested.filter(|requested| Some(*requested) != plan.requested);
             let span = if failure.is_none() { span } else { now.span };
-            Some(BackupPlan { requested, last, failure, omission, span, ..now })
+            Some(BackupPlan { requested, last, failure, omission, span, locks, ..now })
         };
         self.change(&plan.name, record).await.map(drop)
     }
@@ -149,9 +151,24 @@ impl Backups<'_> {
         if plan.is_verification_due(time) {
             repository.verify_and_remove(&manifest.summary.id).await?;
         }
-        (plan.omission, plan.last) = (self.describe_omission(&manifest).await?, Some(manifest.summary));
-        let oldest =
-            repository.prune(plan).await.map_err(|error| format!("old backups were not deleted: {error}"))?;
+        (plan.omission, plan.last) =
+            (self.describe_omission(&manifest).await?, Some(manifest.summary.clone()));
+        let pruned = repository.prune(plan).await;
+        match repository.extend_locks(&manifest.summary.id, plan.locks).await {
+            Ok(locks) => plan.locks = locks,
+            Err(error) => {
+                let unlocked = format!(
+                    "the backup was written, but its object locks were not extended, which needs s3:ListBucketVersions and s3:PutObjectRetention: {error}"
+                );
+                plan.omission = plan
+                    .omission
+                    .take()
+                    .into_iter()
+                    .chain([unlocked])
+                    .reduce(|one, other| format!("{one}; {other}"));
+            }
+        }
+        let oldest = pruned.map_err(|error| format!("old backups were not deleted: {error}"))?;
         plan.span = (oldest.min(time), time);
         Ok(())
     }

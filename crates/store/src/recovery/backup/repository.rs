@@ -27,10 +27,10 @@ use crate::store::Machine;
 use crate::sys::entropy::Entropy;
 
 /// Name of the file that describes the repository.
-const DESCRIPTION: &str = "holdall-backup.json";
+pub(super) const DESCRIPTION: &str = "holdall-backup.json";
 
 /// Name of the file with the id of the deployment that writes the backups.
-const OWNER: &str = "owner";
+pub(super) const OWNER: &str = "owner";
 
 const DIGEST_BYTES: usize = 32;
 
@@ -63,8 +63,15 @@ impl Repository {
     pub async fn open(target: &BackupTarget, machine: &Machine) -> Result<Self, RecoveryError> {
         let (files, place) = (TargetFiles::new(target, Arc::clone(&machine.clock))?, &target.location);
         let Some(bytes) = files.get(DESCRIPTION).await? else {
+            let advice = match files {
+                TargetFiles::Folder(..) => "; is its disk mounted?",
+                TargetFiles::Bucket(_) => {
+                    ". If it was deleted in a bucket with versioning, --as-of TIME reads the earlier versions."
+                }
+                TargetFiles::Versions(..) => " at that time.",
+            };
             return Err(RecoveryError::Unknown(format!(
-                "{place} has no backups: {DESCRIPTION} is missing; is its disk mounted?"
+                "{place} has no backups: {DESCRIPTION} is missing{advice}"
             )));
         };
         let description: RepositoryDescription =

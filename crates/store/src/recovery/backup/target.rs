@@ -10,6 +10,7 @@ use serde::Deserialize;
 use serde::Serialize;
 use zeroize::Zeroizing;
 
+use crate::base::Timestamp;
 use crate::client::configured_credentials;
 use crate::client::storage::RemoteStorage as _;
 use crate::client::storage::s3::BucketClient;
@@ -17,6 +18,7 @@ use crate::client::storage::url::remote_bucket;
 use crate::recovery::RecoveryError;
 use crate::recovery::refuse;
 use crate::resources::blocking::ThreadPool;
+use crate::s3::version_list::ListedVersion;
 use crate::store::Error;
 use crate::sys::clock::Clock;
 use crate::sys::disk::Disk as _;
@@ -26,6 +28,8 @@ use crate::sys::disk::replace_file;
 
 /// Maximum length of a folder's path or a URL in bytes.
 const LOCATION_BYTES_MAX: usize = 1024;
+
+const READ_ONLY: &str = "an earlier state of a target cannot be changed";
 
 /// A target with all that is needed to use it. It has no `Debug` implementation, because it contains secrets.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -38,12 +42,17 @@ pub struct BackupTarget {
     pub region: Option<String>,
     /// Passphrase of encrypted backups.
     pub passphrase: Option<Zeroizing<String>>,
+    /// Reads the versions that a bucket had got by this time. Only commands without a server use it.
+    #[serde(skip)]
+    pub as_of: Option<Timestamp>,
 }
 
 /// The files of a target, by their names below it.
 pub(super) enum TargetFiles {
     Folder(PathBuf, ThreadPool),
     Bucket(Box<BucketClient>),
+    /// The last version of each file up to a time, also if it was deleted. It cannot be written.
+    Versions(Box<BucketClient>, Timestamp),
 }
 
 impl TargetFiles {
@@ -54,6 +63,9 @@ impl TargetFiles {
             return refuse(format!("a target has at most {LOCATION_BYTES_MAX} bytes, and no NUL"));
         }
         let (scheme, rest) = match location.split_once("://") {
+            _ if location.starts_with('/') && target.as_of.is_some() => {
+                return refuse("--as-of needs a bucket with versioning");
+            }
             _ if location.starts_with('/') => {
                 return Ok(Self::Folder(location.into(), ThreadPool::new("backup", 8)));
             }
@@ -69,7 +81,11 @@ impl TargetFiles {
             configured_credentials(access_key, secret_key, region.unwrap_or_else(|| "us-east-1".to_owned()));
         let bucket = remote_bucket(scheme, rest, credentials)
             .or_else(|why| refuse(format!("{location} cannot be used: {why}")))?;
-        Ok(Self::Bucket(Box::new(BucketClient::for_backups(bucket, clock))))
+        let bucket = Box::new(BucketClient::for_backups(bucket, clock));
+        Ok(match target.as_of {
+            Some(time) => Self::Versions(bucket, time),
+            None => Self::Bucket(bucket),
+        })
     }
 
     /// Writes a file completely or not at all. It is durable when this returns.
@@ -88,6 +104,7 @@ impl TargetFiles {
                 })
                 .await
             }
+            Self::Versions(..) => Err(Error::unavailable(READ_ONLY)),
             Self::Bucket(bucket) => bucket.put(name, vec![bytes]).await.map_err(Error::unavailable),
         }
     }
@@ -100,6 +117,12 @@ impl TargetFiles {
                     if_present(read_file(&RealDisk, path).map(Bytes::from))
                 })
                 .await
+            }
+            Self::Versions(bucket, time) => {
+                match versions_at(bucket, name, *time).await?.iter().find(|version| version.key == name) {
+                    Some(version) => bucket.get_version(version).await.map(Some).map_err(Error::unavailable),
+                    None => Ok(None),
+                }
             }
             Self::Bucket(bucket) => bucket.get(name, None).await.map_err(Error::unavailable),
         }
@@ -114,7 +137,7 @@ impl TargetFiles {
                 })
                 .await
             }
-            Self::Bucket(_) => Ok(self.get(name).await?.is_some()),
+            Self::Bucket(_) | Self::Versions(..) => Ok(self.get(name).await?.is_some()),
         }
     }
 
@@ -126,6 +149,10 @@ impl TargetFiles {
                     Ok(if_present(RealDisk.list(path))?.unwrap_or_default())
                 })
                 .await
+            }
+            Self::Versions(bucket, time) => {
+                let versions = versions_at(bucket, &format!("{folder}/"), *time).await?;
+                Ok(versions.iter().map(|version| version.key[folder.len() + 1..].to_owned()).collect())
             }
             Self::Bucket(bucket) => {
                 bucket.list_folder(&format!("{folder}/")).await.map_err(Error::unavailable)
@@ -142,6 +169,7 @@ impl TargetFiles {
                 })
                 .await
             }
+            Self::Versions(..) => Err(Error::unavailable(READ_ONLY)),
             Self::Bucket(bucket) => bucket.delete(name).await.map_err(Error::unavailable),
         }
     }
@@ -152,9 +180,22 @@ impl TargetFiles {
             Self::Folder(root, threads) => {
                 on_disk(threads, ("sync", root.join(folder)), |path| RealDisk.sync_dir(path)).await
             }
-            Self::Bucket(_) => Ok(()),
+            Self::Bucket(_) | Self::Versions(..) => Ok(()),
         }
     }
+}
+
+/// Returns the last version up to a time of each file whose name begins with `start`.
+async fn versions_at(
+    bucket: &BucketClient,
+    start: &str,
+    time: Timestamp,
+) -> Result<Vec<ListedVersion>, Error> {
+    let mut versions = bucket.versions(start).await.map_err(Error::unavailable)?;
+    versions.retain(|version| version.modified <= time);
+    versions.sort_by(|one, other| (&one.key, other.modified).cmp(&(&other.key, one.modified)));
+    versions.dedup_by(|older, newer| older.key == newer.key);
+    Ok(versions)
 }
 
 async fn on_disk<T: Send + 'static>(

@@ -222,6 +222,9 @@ pub struct BackupPlanDocument {
     pub requested: bool,
     pub next: Option<String>,
     pub last: Option<BackupDocument>,
+    /// Expiry date of the object locks in the target.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub locked_until: Option<String>,
     /// Reason why the last attempt has failed.
     pub error: Option<String>,
 }
@@ -330,6 +333,7 @@ impl From<BackupPlan> for BackupPlanDocument {
             requested: plan.requested.is_some(),
             next: plan.next().map(date::iso),
             error: plan.error().cloned(),
+            locked_until: plan.locks.map(|locks| date::iso(locks.until)),
             last: plan.last.map(Into::into),
             target: plan.name,
         }
