@@ -293,6 +293,7 @@ def failback(day: Day) -> None:
     day.record.put("2026/cat.jpg", 100_000)
     day.record.delete(["readme"])
     old.server.start()
+    equal(old.client().request("PUT", "/photos/refused")[0], 403, "the first write to the old primary")
     link = Link(old.server.admin_port)
     day.place.variables["OTHER_SITE"] = f"http://127.0.0.1:{link.port}"
     day.type()

@@ -317,13 +317,17 @@ impl RunningServer {
     }
 }
 
-/// Watches the clock, and records the default of the trash. Returns whether this site accepts changes; a standby gets its setup from its primary.
+/// Watches the clock, records the default of the trash, and asks the standby.
+/// Returns whether this site accepts changes; a standby gets its setup from its primary.
 fn prepare_store(store: &Store) -> Result<bool, Error> {
     let runtime = storage::runtime()?;
     runtime.block_on(store.holds().watch_clock())?;
     // A server whose metadata accepts no commits must start, so that it serves reads.
     if let Err(error) = runtime.block_on(store.trash().note_default()) {
         tracing::warn!(%error, "the default of the trash was not recorded; the next start tries again");
+    }
+    if runtime.block_on(store.role().current())?.state.is_some() {
+        recovery::ask_standby(store);
     }
     Ok(runtime.block_on(store.role().current())?.is_primary())
 }

@@ -31,6 +31,7 @@ use holdall_store::recovery::RecoveryError;
 use holdall_store::recovery::backup::repository::Repository;
 use holdall_store::recovery::backup::target::BackupTarget;
 use holdall_store::recovery::lost_key::LostItem;
+use holdall_store::recovery::standby::send::SiteSender;
 use holdall_store::store::Machine;
 use holdall_store::store::RecoveryKeys;
 use holdall_store::store::Store;
@@ -77,6 +78,19 @@ pub(super) fn load_keys(
         }),
     });
     Ok(RootCredentials { access_key: root.access_key, secret_key: root.secret_key, master_key })
+}
+
+/// Lets a primary learn that it is deposed or outdated before it serves a request or runs a job. An unreachable standby does
+/// not prevent the start.
+pub(super) fn ask_standby(store: &Store) {
+    let ask = || {
+        let runtime = actix_rt::Runtime::new().map_err(|error| error.to_string())?;
+        runtime.block_on(SiteSender::introduce(store)).map_err(|error| error.to_string())
+    };
+    // Connections belong to their thread, and must not outlive their runtime.
+    if let Ok(Err(error)) = std::thread::scope(|scope| scope.spawn(ask).join()) {
+        tracing::warn!(error, "the standby has not confirmed this site as its primary");
+    }
 }
 
 /// Restores a backup into the new volumes or engines of these settings. Blocks the thread.

@@ -61,11 +61,7 @@ impl BlobSource for StandbyPart<'_> {
 impl<'a> RescueSources<'a> {
     /// Returns `None` if there is no source, or while a volume is unreachable, because that may have the missing files.
     pub async fn of(store: &'a Store) -> Result<Option<Self>, Error> {
-        let (state, plans) = (store.role().current().await?.state, store.backups().plans().await?);
-        let standby = match state.as_ref().and_then(|state| Some((state, state.standby.as_ref()?))) {
-            Some((state, url)) => Some(SiteLink::new(store, url, state).await?),
-            None => None,
-        };
+        let (standby, plans) = (SiteLink::to_standby(store).await?, store.backups().plans().await?);
         let has_all_volumes = store.local_volumes.members().slots().iter().all(|slot| slot.answers());
         Ok((has_all_volumes && (standby.is_some() || !plans.is_empty())).then_some(Self {
             store,

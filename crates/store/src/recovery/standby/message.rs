@@ -88,6 +88,8 @@ pub(super) enum SiteRequest {
     Decline(String),
     /// Send this slice of a blob that the sender has lost.
     Fetch(BlobId, u32),
+    /// Only check the term and the fencing token of the sender.
+    Probe,
 }
 
 /// A bucket as the primary has it. Without a row, it does not exist.
@@ -152,11 +154,7 @@ pub(in crate::recovery) struct SiteLink {
 
 impl SiteLink {
     /// Sends no request.
-    pub(in crate::recovery) async fn new(
-        store: &Store,
-        url: &str,
-        state: &SiteState,
-    ) -> Result<Self, RecoveryError> {
+    pub(super) async fn new(store: &Store, url: &str, state: &SiteState) -> Result<Self, RecoveryError> {
         let is_server = |uri: Uri| {
             matches!(uri.scheme_str(), Some("http" | "https"))
                 && uri.path_and_query().is_some_and(|path| path == "/")
@@ -177,6 +175,16 @@ impl SiteLink {
             token,
             has_archive,
         })
+    }
+
+    /// Returns the link to the standby of this site, if it has one.
+    pub(in crate::recovery) async fn to_standby(store: &Store) -> Result<Option<Self>, RecoveryError> {
+        match store.role().current().await?.state.as_deref() {
+            Some(state @ SiteState { standby: Some(url), .. }) => {
+                Self::new(store, url, state).await.map(Some)
+            }
+            _ => Ok(None),
+        }
     }
 
     /// Sends a request once.

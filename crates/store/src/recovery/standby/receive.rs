@@ -100,18 +100,21 @@ impl Sites<'_> {
             self.store.check_master_key().await?;
             return Ok(SiteReply::Restarting);
         }
-        // A read changes nothing, and its sender does not know the lag.
+        // A read changes nothing, so any token will do.
         if !matches!(message.request, SiteRequest::Fetch(..)) {
             let fence = Fence::of_sites(self.store).await?;
             if !message.token.includes(fence.token) {
                 return Ok(SiteReply::Outdated);
             }
             fence.replace(self.store, message.token).await?;
+        }
+        // The senders of these do not know the lag.
+        if !matches!(message.request, SiteRequest::Fetch(..) | SiteRequest::Probe) {
             self.note_contact(&message).await?;
         }
         let (incoming, own_until) = (&self.store.site.incoming, self.own_history_until().await?);
         Ok(match message.request {
-            SiteRequest::Join { .. } | SiteRequest::Heartbeat { .. } => SiteReply::Done,
+            SiteRequest::Join { .. } | SiteRequest::Heartbeat { .. } | SiteRequest::Probe => SiteReply::Done,
             SiteRequest::Rows(rows) => self.copy_rows(rows, own_until).await.map(|()| SiteReply::Done)?,
             SiteRequest::Receipts(rows) => self.copy_receipts(rows).await.map(|()| SiteReply::Done)?,
             SiteRequest::Buckets { buckets, keeps } => {

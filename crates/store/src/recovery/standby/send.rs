@@ -42,6 +42,9 @@ pub(super) const BATCH: usize = 256;
 /// Number of failures from which a batch counts as stuck. A single one can be a broken connection.
 const FAILURES_MAX: u8 = 2;
 
+/// Time for which the start of a primary waits for its standby.
+const INTRODUCTION_MAX: Duration = Duration::from_secs(5);
+
 /// Time between two heartbeats.
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
@@ -120,20 +123,7 @@ impl SiteSender {
             old => self.session.insert(SiteSession::new(SiteLink::new(store, url, state).await?, old)),
         };
         let result = session.step(store, throttle).await;
-        if let Some(term) = session.superseded.get() {
-            let Stored { revision, record } = store.sites().site_row().await?;
-            tracing::warn!(
-                standby = url,
-                "the standby was promoted, so this site refuses writes from now on"
-            );
-            store
-                .sites()
-                .change_site(
-                    Transaction::new(),
-                    revision,
-                    &SiteState { role: SiteRole::Retired, term, standby: None, ..record },
-                )
-                .await?;
+        if session.retire_if_superseded(store).await? {
             return Ok(Some(0));
         }
         if result.is_err() {
@@ -142,6 +132,17 @@ impl SiteSender {
             while drop_queue(store, QUEUE_AGE_MAX).await? {}
         }
         Ok(result?)
+    }
+
+    /// Asks the standby once whether it has been promoted or has seen a later state, and acts on the answer.
+    pub async fn introduce(store: &Store) -> Result<(), Error> {
+        let Some(link) = SiteLink::to_standby(store).await? else { return Ok(()) };
+        let session = SiteSession::new(link, None);
+        let answer = timer::timeout(INTRODUCTION_MAX, session.send(store, SiteRequest::Probe)).await;
+        if !session.retire_if_superseded(store).await? {
+            answer.map_err(|_| Error::unavailable("the standby does not answer"))??;
+        }
+        Ok(())
     }
 
     /// Returns whether this site has a standby, as far as the last step has seen.
@@ -226,6 +227,18 @@ impl SiteSession {
         Ok(rows)
     }
 
+    /// Ends the writes of this site if the other one has named a higher term. Returns whether it has.
+    async fn retire_if_superseded(&self, store: &Store) -> Result<bool, RecoveryError> {
+        let Some(term) = self.superseded.get() else { return Ok(false) };
+        let Stored { revision, record } = store.sites().site_row().await?;
+        tracing::warn!(
+            standby = record.standby,
+            "the standby was promoted, so this site refuses writes from now on"
+        );
+        let retired = SiteState { role: SiteRole::Retired, term, standby: None, ..record };
+        store.sites().change_site(Transaction::new(), revision, &retired).await.map(|()| true)
+    }
+
     /// Sends a heartbeat. Returns `false` if the standby is restarting.
     async fn beat(&mut self, store: &Store, is_complete: bool) -> Result<bool, RecoveryError> {
         // Another server may have run the job meanwhile.
@@ -247,7 +260,7 @@ impl SiteSession {
     /// Commits a fencing token that stands for all earlier commits. The next message carries it.
     pub(super) async fn advance_token(&mut self, store: &Store) -> Result<(), RecoveryError> {
         if !self.is_token_accepted.get() {
-            self.send(store, SiteRequest::Inline(Vec::new())).await?;
+            self.send(store, SiteRequest::Probe).await?;
         }
         let fence = Fence::of_sites(store).await?;
         if fence.token != self.link.token || !self.is_token_accepted.replace(false) {
