@@ -276,8 +276,10 @@ def appends(_: None) -> None:
         place.server.start()
         for key, count in (("long", 18), ("secret", 3), ("gap", 2), ("replaced", 1)):
             true(ask(place.client(), "GET", f"/photos/{key}")[1] == b"".join(pieces[:count]), key)
-        place.check()
+        place.server.stop()
+        said = place.type("holdall check --deep $VOLUMES", code=1)
+        true("2 × a part file that no row references" in said and "\n2 findings" in said, f"only the replaced part is left over: {said}")
 
 
 if __name__ == "__main__":
-    checks.main("bad days, history", None)
+    checks.main("bad days, hazards", None)
