@@ -85,7 +85,7 @@ def old_snapshot(_: None) -> None:
         first.type("holdall backup create $BACKUP")
         first.await_standby()
         first.server.stop()
-        first.type("rm -r $VOLUMES; mv snapshot/* .")
+        first.type("mkdir later; mv $VOLUMES later; mv snapshot/* .")
         first.server.start()
         until("the hold", lambda: "replication" in paused_jobs(first))
         for command in ("status", "backup create $BACKUP", f"site add {second.admin_url}"):
@@ -94,6 +94,11 @@ def old_snapshot(_: None) -> None:
         first.type(f"holdall backup create $BACKUP --take-over\nholdall site add {second.admin_url} --force")
         true("later" in second.type("holdall trash list photos"), "the standby keeps the newer object")
         until("the end of the hold", lambda: not paused_jobs(first) and first.json("holdall status")["healthy"])
+        first.server.stop()
+        first.type("rm -r $VOLUMES; mv later/* .")
+        first.server.start()
+        true(second.admin_url in first.type("holdall status", code=1), "the abandoned branch is refused")
+        equal((second.client().list("photos"), len(backup_ids(first))), ([], 2), "the standby, and the backups of both branches")
 
 
 def rescue(shared: bool) -> None:
@@ -142,6 +147,35 @@ def damaged_object(_: None) -> None:
         until("a write", lambda: first.client().request("PUT", "/photos/damaged")[0] == 200)
         first.await_standby()
         true("has not handed over" not in second.type("holdall site promote"), "the handover")
+
+
+@check("a full standby gets revocations and the deletions that make room, and keeps a moved file")
+def full_standby(_: None) -> None:
+    with scratch() as (folder, ends):
+        first, second = Place(folder / "first", ends), Place(folder / "second", ends)
+        disk = second.volumes[0]
+        if second.shell(f"mount -t tmpfs -o size=400m tmpfs {disk}").returncode:
+            raise checks.Skipped("cannot mount a file system")
+        ends.callback(second.shell, f"umount --lazy {disk}")
+        second.server.volumes = [str(disk)]
+        second.server.start()
+        record = started(first)
+        record.put_many(["moved", "deleted"], 200_000)
+        key = first.new_key("reader", "s3:GetObject")
+        first.type(f"holdall site add {second.admin_url}")
+        second.type(f"fallocate -l {shutil.disk_usage(disk).free - (10 << 20)} {disk}/filler")
+        record.put("film", 20 << 20)
+        record.put_many([f"small/{number}" for number in range(270)], 10)
+        ask(first.client(), "PUT", "/photos/new name", headers={"x-amz-copy-source": "photos/moved"})
+        record.objects["new name"] = record.objects["moved"]
+        record.delete(["moved", "deleted"])
+        until("the deletion", lambda: second.client().request("HEAD", "/photos/deleted")[0] == 404)
+        first.type(f"holdall key disable {key[0]}")
+        until("the revocation", lambda: second.client(key).request("HEAD", "/photos/moved")[0] == 403)
+        ask(second.client(), "HEAD", "/photos/moved")
+        (disk / "filler").unlink()
+        first.await_standby()
+        record.compare(second.client)
 
 
 @check("a start with a fast clock empties no trash, and backups go on after its correction")

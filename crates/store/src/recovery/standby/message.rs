@@ -90,6 +90,8 @@ pub(super) enum SiteRequest {
     Fetch(BlobId, u32),
     /// Only check the term and the fencing token of the sender.
     Probe,
+    /// Name a part file of each of these versions.
+    FirstBlobs(Vec<RowKey>),
 }
 
 /// A bucket as the primary has it. Without a row, it does not exist.
@@ -140,6 +142,7 @@ pub(super) enum SiteReply {
     Outdated,
     /// The slice that was asked for, unless the receiver cannot read it either.
     Fetched(Option<BlobSlice>),
+    FirstBlobs(Vec<(RowKey, BlobId)>),
 }
 
 /// The connection of a primary to its standby. Both have the same root credentials.

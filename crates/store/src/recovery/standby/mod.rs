@@ -34,7 +34,6 @@ use crate::meta::keys::recovery;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::Event;
-use crate::meta::records::HoldCause;
 use crate::meta::records::SiteProgress;
 use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
@@ -122,8 +121,14 @@ impl Sites<'_> {
                     "{url} was promoted after this site; run `holdall site add` there, with the URL of this site"
                 ));
             }
+            // With a new id of its primary, the standby refuses the branch that it has followed, whatever token that has.
+            SiteReply::Outdated if force => {
+                let primary = self.store.new_bucket_id().0;
+                self.change_site(Transaction::new(), revision, &SiteState { primary, ..state }).await?;
+                return Box::pin(self.add_standby(url, force)).await;
+            }
             SiteReply::Outdated => return refuse_outdated(url),
-            _ => self.store.holds().lift(|cause| *cause == HoldCause::Outdated(url.to_owned())).await?,
+            _ => {}
         }
         let mut transaction = Transaction::new();
         transaction.put(

@@ -94,6 +94,7 @@ impl Sites<'_> {
                 return Ok(SiteReply::Superseded(row.record.term));
             }
             Some(row) if follows(&row.record, &message) => row,
+            Some(row) if follows_another_branch(&row.record, &message) => return Ok(SiteReply::Outdated),
             _ => return refuse("it is not the standby of this site any more; run `holdall site add` again"),
         };
         if self.store.recovery_keys()?.fingerprint != message.master_key {
@@ -138,6 +139,9 @@ impl Sites<'_> {
                 self.add_unreplicated(&rows).await.map(|()| SiteReply::Done)?
             }
             SiteRequest::Fetch(blob, number) => SiteReply::Fetched(self.read_slice(blob, number).await?),
+            SiteRequest::FirstBlobs(rows) => {
+                SiteReply::FirstBlobs(super::overtaking::first_blobs(self.store, rows).await?)
+            }
             SiteRequest::Decline(reason) => self.cancel_promotion(reason).await.map(|()| SiteReply::Done)?,
             SiteRequest::HandOver { sequencer } => {
                 self.become_primary(row, Takeover::HandOver { sequencer }).await?;
@@ -165,12 +169,13 @@ impl Sites<'_> {
             Some(old) if follows(old, message) && message.token.includes(fence.token) => {
                 return Ok(SiteReply::Done);
             }
-            Some(old) if follows(old, message) && !force => return Ok(SiteReply::Outdated),
+            Some(old) if follows(old, message) => return Ok(SiteReply::Outdated),
             _ if is_empty => {}
             _ if !has_same_key => {
                 return refuse("it has buckets or users of another deployment; a new standby must be empty");
             }
             _ if force => {}
+            Some(old) if follows_another_branch(old, message) => return Ok(SiteReply::Outdated),
             Some(old) if old.term > message.term => return Ok(SiteReply::Superseded(old.term)),
             Some(old) if old.term < message.term || old.role == SiteRole::Retired => {}
             _ => {
@@ -390,4 +395,9 @@ impl Sites<'_> {
 /// Returns whether a site is the standby of the sender of a message.
 fn follows(state: &SiteState, message: &SiteMessage) -> bool {
     (state.role, state.term, state.primary) == (SiteRole::Standby, message.term, message.primary)
+}
+
+/// Returns whether a site that does not follow the sender is the standby of another copy of it.
+fn follows_another_branch(state: &SiteState, message: &SiteMessage) -> bool {
+    (state.role, state.term, state.master_key) == (SiteRole::Standby, message.term, message.master_key)
 }

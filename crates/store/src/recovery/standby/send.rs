@@ -68,7 +68,7 @@ pub(super) struct SiteSession {
     pub(super) link: SiteLink,
     /// `true` once the standby has accepted the fencing token of the link.
     is_token_accepted: Cell<bool>,
-    /// `true` if this session has committed a token.
+    /// `true` once the standby has accepted a token that this session has committed.
     has_own_token: bool,
     /// Last row of the queue that was searched for changes which may overtake a failing batch.
     pub(super) overtaken: Option<RowKey>,
@@ -251,6 +251,9 @@ impl SiteSession {
         if !self.has_own_token {
             self.advance_token(store).await?;
             self.send(store, SiteRequest::Heartbeat { is_complete }).await?;
+            let refusal = self.link.state.standby.clone().map(HoldCause::Outdated);
+            store.holds().lift(|cause| Some(cause) == refusal.as_ref()).await?;
+            self.has_own_token = true;
         }
         self.heartbeat = Some(timer::now());
         self.plan_comparison(store).await?;
@@ -266,7 +269,7 @@ impl SiteSession {
         if fence.token != self.link.token || !self.is_token_accepted.replace(false) {
             return refuse("the standby has not confirmed the last fencing token yet");
         }
-        (self.link.token, self.has_own_token) = (fence.advance(store, self.link.token).await?, true);
+        self.link.token = fence.advance(store, self.link.token).await?;
         Ok(())
     }
 
