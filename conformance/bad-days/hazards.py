@@ -223,9 +223,14 @@ def archived(_: None) -> None:
         delete_version(trial, "/photos/cold")
         until("the hold", lambda: paused_jobs(trial) == {"lifecycle", "trash", "events", "archive", "replication", "event-delivery"})
         true("holdall adopt" in trial.type("holdall status", code=1), "the advice")
-        trial.type("holdall adopt", "no", code=1)
-        equal(minio.client().list("cold"), files, "the archive before the adoption")
+        trial.type("holdall job pause trash\nholdall adopt", "no", code=1)
         trial.type("holdall adopt", "adopt")
+        until("the adoption", lambda: paused_jobs(trial) == {"trash"})
+        ask(trial.client(), "PUT", "/photos/later", None, bytes(200_000), COLD)
+        until("the third move", lambda: not part_files(trial))
+        delete_version(trial, "/photos/later")
+        until("only the content of the backup", lambda: minio.client().list("cold") == files)
+        trial.type(f"holdall backup forget {first.variables['BACKUP']}")
         until("the deletion", lambda: not minio.client().list("cold"))
 
 

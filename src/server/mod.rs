@@ -317,7 +317,7 @@ impl RunningServer {
     }
 }
 
-/// Watches the clock, records the default of the trash, and asks the standby.
+/// Watches the clock, records the default of the trash, and checks the fencing tokens.
 /// Returns whether this site accepts changes; a standby gets its setup from its primary.
 fn prepare_store(store: &Store) -> Result<bool, Error> {
     let runtime = storage::runtime()?;
@@ -326,9 +326,7 @@ fn prepare_store(store: &Store) -> Result<bool, Error> {
     if let Err(error) = runtime.block_on(store.trash().note_default()) {
         tracing::warn!(%error, "the default of the trash was not recorded; the next start tries again");
     }
-    if runtime.block_on(store.role().current())?.state.is_some() {
-        recovery::ask_standby(store);
-    }
+    recovery::check_place_in_history(store);
     Ok(runtime.block_on(store.role().current())?.is_primary())
 }
 

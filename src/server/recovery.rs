@@ -6,6 +6,8 @@ use std::path::Path;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use futures_util::future::join;
+
 use super::credentials;
 use super::credentials::CredentialFiles;
 use super::credentials::CredentialOrigin;
@@ -80,16 +82,18 @@ pub(super) fn load_keys(
     Ok(RootCredentials { access_key: root.access_key, secret_key: root.secret_key, master_key })
 }
 
-/// Lets a primary learn that it is deposed or outdated before it serves a request or runs a job. An unreachable standby does
-/// not prevent the start.
-pub(super) fn ask_standby(store: &Store) {
+/// Lets a server learn that it is deposed or outdated before it serves a request or runs a job. An unreachable standby or backup
+/// target does not prevent the start.
+pub(super) fn check_place_in_history(store: &Store) {
     let ask = || {
         let runtime = actix_rt::Runtime::new().map_err(|error| error.to_string())?;
-        runtime.block_on(SiteSender::introduce(store)).map_err(|error| error.to_string())
+        let (standby, backups) =
+            runtime.block_on(join(SiteSender::introduce(store), store.backups().check_tokens()));
+        standby.and(backups).map_err(|error| error.to_string())
     };
     // Connections belong to their thread, and must not outlive their runtime.
     if let Ok(Err(error)) = std::thread::scope(|scope| scope.spawn(ask).join()) {
-        tracing::warn!(error, "the standby has not confirmed this site as its primary");
+        tracing::warn!(error, "it is not confirmed that this server has the latest state of its deployment");
     }
 }
 

@@ -137,6 +137,7 @@ pub use profile::SessionList;
 pub use profile::UserProfile;
 pub use recovery::BackupLocks;
 pub use recovery::BackupPlan;
+pub use recovery::BackupSpan;
 pub use recovery::BackupSummary;
 pub use recovery::DeclinedHandover;
 pub use recovery::SiteHistory;

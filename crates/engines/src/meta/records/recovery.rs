@@ -38,11 +38,24 @@ pub struct BackupPlan {
     pub repository: String,
     /// Description of the objects or the locks that the last backup lacks. Another attempt at once would not help.
     pub omission: Option<String>,
-    /// No backup in the target is earlier than the first time. None that has begun is later than the second.
-    pub span: (Timestamp, Timestamp),
+    /// `true` if the next backup does not descend from the newest one, because an old snapshot has taken the target over.
+    pub begins_branch: bool,
     /// `None` unless the target is a bucket with object lock.
     pub locks: Option<BackupLocks>,
 }
+
+/// The times of the backups in one repository. The archive keeps the content that they reference.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupSpan {
+    /// Folder or URL of the target.
+    pub target: String,
+    /// No backup is earlier. It is 0 if that is unknown.
+    pub oldest: Timestamp,
+    /// No backup that has begun is later.
+    pub newest: Timestamp,
+}
+
+impl Record for BackupSpan {}
 
 /// The object locks in a backup target, by its clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,7 +69,7 @@ impl Record for BackupPlan {
     const FORMAT: u8 = 2;
 
     fn added_since(format: u8) -> usize {
-        if format < 2 { 9 } else { 0 }
+        if format < 2 { 8 } else { 0 }
     }
 }
 
@@ -165,12 +178,6 @@ impl BackupPlan {
         let is_plausible =
             self.requested.is_none() && self.every.is_some_and(|every| wait <= every + RETRY_MAX);
         Some(if is_plausible { wait } else { Duration::ZERO })
-    }
-
-    /// Returns whether a backup in the target may be from between two times.
-    pub fn may_have_backup_between(&self, from: Timestamp, to: Timestamp) -> bool {
-        let newest = self.last.as_ref().map_or(self.span.1, |last| last.time.max(self.span.1));
-        newest != Timestamp::default() && from <= newest && self.span.0 <= to
     }
 
     /// Returns why the last attempt has not made a complete backup.

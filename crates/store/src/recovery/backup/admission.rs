@@ -1,12 +1,16 @@
 //! Refuses backups that would protect nothing, or that would push out better ones.
 
 use std::path::Path;
+use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::StreamExt as _;
+use futures_util::stream;
 
 use super::Backups;
 use super::catalog::BackupManifest;
 use super::catalog::BackupOrigin;
+use super::parts::PARALLEL;
 use super::repository::Repository;
 use super::target::BackupTarget;
 use super::target::TargetFiles;
@@ -20,16 +24,20 @@ use crate::recovery::refuse;
 use crate::s3::name::ObjectKey;
 use crate::store::Error;
 use crate::sys::disk::resolve_links;
+use crate::sys::timer;
+
+/// Time for which the start of a server waits for its backup targets.
+const CHECK_TIME_MAX: Duration = Duration::from_secs(5);
 
 impl Backups<'_> {
     /// Opens or creates the repository that an operator has named, and makes this deployment its writer. `is_known` says that
-    /// the server has a plan for the target.
+    /// the server has a plan for the target. Also returns whether its newest backup is from another branch of history.
     pub(super) async fn claim_target(
         self,
         target: &BackupTarget,
         is_known: bool,
         takes_over: bool,
-    ) -> Result<Repository, RecoveryError> {
+    ) -> Result<(Repository, bool), RecoveryError> {
         self.check_outside(target).await?;
         let machine = self.store.machine();
         let repository = match Repository::open(target, &machine).await {
@@ -43,15 +51,17 @@ impl Backups<'_> {
             opened => opened?,
         };
         repository.claim(&self.deployment().await?, takes_over).await?;
+        let mut begins_branch = false;
         if takes_over {
             let seen = repository.newest_sound_manifest().await?.origin.token;
             let fence = Fence::of(self.store, &repository.salt).await?;
-            if !fence.token.includes(seen) {
+            begins_branch = !fence.token.includes(seen);
+            if begins_branch {
                 fence.replace(self.store, seen).await?;
             }
             self.store.holds().lift(|cause| *cause == HoldCause::Outdated(target.location.clone())).await?;
         }
-        Ok(repository)
+        Ok((repository, begins_branch))
     }
 
     /// Opens the repository of a plan for its next backup, and commits the fencing token of that.
@@ -76,25 +86,40 @@ impl Backups<'_> {
             );
         }
         repository.check_owner(&deployment).await?;
-        let (fence, newest) = self.check_token(&repository, &plan.name).await?;
+        let (fence, newest) = self.check_token(&repository).await?;
         let is_repetition = plan.requested.is_none()
             && plan.every.is_some_and(|every| self.store.now().distance(newest.interval()) < every);
         let (token, repeats) =
             (fence.advance(self.store, newest.origin.token).await?, is_repetition.then(|| newest.interval()));
-        Ok((repository, BackupOrigin { deployment, token, repeats, ..BackupOrigin::default() }))
+        let branch = newest.origin.branch.saturating_add(plan.begins_branch.into());
+        Ok((repository, BackupOrigin { deployment, branch, token, repeats, ..BackupOrigin::default() }))
+    }
+
+    /// Places a hold if a target that answers in time has a backup of a later state. Other problems are left to the next backup.
+    pub async fn check_tokens(self) -> Result<(), Error> {
+        let check = async |plan: BackupPlan| {
+            let repository = self.open(&plan).await?;
+            repository.check_owner(&self.deployment().await?).await?;
+            self.check_token(&repository).await.map(drop)
+        };
+        let checks = stream::iter(self.plans().await?).map(check).buffer_unordered(PARALLEL).count();
+        timer::timeout(CHECK_TIME_MAX, checks)
+            .await
+            .map(drop)
+            .map_err(|_| Error::unavailable("a backup target does not answer"))
     }
 
     /// Refuses a target whose newest backup is from a later state of this deployment. Otherwise returns that backup.
     pub(super) async fn check_token(
         self,
         repository: &Repository,
-        name: &str,
     ) -> Result<(Fence, BackupManifest), RecoveryError> {
         let (newest, fence) =
             (repository.newest_sound_manifest().await?, Fence::of(self.store, &repository.salt).await?);
         if fence.token.includes(newest.origin.token) {
             return Ok((fence, newest));
         }
+        let name = &repository.location;
         self.store.holds().place(HoldCause::Outdated(name.to_owned())).await?;
         refuse(format!(
             "the backup {} is from a later state of this deployment, so this server runs on an old snapshot or beside a clone. \

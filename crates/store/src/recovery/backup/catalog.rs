@@ -56,6 +56,8 @@ pub struct BackupManifest {
 pub(super) struct BackupOrigin {
     /// Id of the deployment.
     pub(super) deployment: String,
+    /// Increases whenever an old snapshot of the deployment takes the target over.
+    pub(super) branch: u32,
     pub(super) token: FencingToken,
     /// If the schedule has repeated a failed attempt: the time of the first backup in the same interval.
     pub(super) repeats: Option<Timestamp>,
@@ -90,6 +92,11 @@ pub(super) fn next_id(newest: &str, time: Timestamp) -> String {
     let (base, count) =
         (fields.next().unwrap_or_default(), fields.next().and_then(|count| count.parse::<u32>().ok()));
     format!("{base}_{:08}_{id}", count.unwrap_or(0).saturating_add(1))
+}
+
+/// Returns whether a backup has an earlier date than one before it.
+pub(super) fn is_out_of_order(id: &str) -> bool {
+    id.contains('_')
 }
 
 /// The rows after the previous segment of the same column family, up to and including `last`.

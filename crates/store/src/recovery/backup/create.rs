@@ -25,7 +25,6 @@ use crate::meta::keys;
 use crate::meta::keys::CopyKind;
 use crate::meta::keys::SystemRow;
 use crate::meta::records;
-use crate::meta::records::BackupPlan;
 use crate::meta::records::BackupSummary;
 use crate::meta::records::Cursor;
 use crate::recovery::RecoveryError;
@@ -53,7 +52,7 @@ impl Backups<'_> {
     /// Makes a backup with this origin. Parts that cannot be read are left out, and the manifest names them.
     pub(super) async fn create<P: Throttle>(
         self,
-        plan: &BackupPlan,
+
         repository: &Repository,
         origin: BackupOrigin,
         throttle: &P,
@@ -73,10 +72,7 @@ impl Backups<'_> {
         let (snapshot, time) = (Snapshot::of(self.store).await?, self.store.clock.now());
         let mut manifest = self.new_manifest(&snapshot, repository, time, origin).await?;
         // From here on, the archive keeps what the snapshot references.
-        self.change(&plan.name, |plan| {
-            plan.map(|plan| BackupPlan { span: (plan.span.0.min(time), plan.span.1.max(time)), ..plan })
-        })
-        .await?;
+        self.widen_span(repository, time).await?;
         let mut parts = PartCopier::new(self.store, repository);
         for family in families() {
             let mut after = Some(keys::all(family));
@@ -105,7 +101,7 @@ impl Backups<'_> {
         manifest.pages = repository.put_segments(&writer.finish().await?).await?;
         (manifest.summary.written, manifest.summary.read) = repository.transferred();
         // A clone with the same schedule may have ended its backup first, and deleted files of this one.
-        self.check_token(repository, &plan.name).await?;
+        self.check_token(repository).await?;
         failpoint!("store::backup::before_manifest");
         repository.put(&format!("{MANIFESTS}/{}", manifest.summary.id), manifest.clone()).await?;
         failpoint!("store::backup::after_manifest");

@@ -24,6 +24,7 @@ mod restore_all;
 mod restore_bucket;
 mod retention;
 mod segments;
+mod spans;
 pub mod target;
 pub mod verify;
 
@@ -86,7 +87,7 @@ impl Backups<'_> {
                 "there are {PLANS_MAX} targets already; remove one with `holdall backup forget`"
             ));
         }
-        let repository = self.claim_target(target, is_known, options.takes_over).await?;
+        let (repository, begins_branch) = self.claim_target(target, is_known, options.takes_over).await?;
         let (sealed, now) = (self.seal(target)?, self.store.clock.now());
         let change = |old: Option<BackupPlan>| {
             let old = old.unwrap_or_else(|| BackupPlan { created: now, ..BackupPlan::default() });
@@ -99,6 +100,7 @@ impl Backups<'_> {
                 reads_back: options.reads_back,
                 requested: Some(now),
                 repository: repository.salt.clone(),
+                begins_branch: begins_branch || old.begins_branch,
                 locks: old.locks.filter(|_| old.repository == repository.salt),
                 failure: None,
                 ..old
@@ -111,9 +113,13 @@ impl Backups<'_> {
     pub async fn forget(self, id: &str) -> Result<(), RecoveryError> {
         let row = recovery::backup_plan(id);
         let plan = self.store.metadata.get::<BackupPlan>(&row).await?;
-        let plan = plan
-            .ok_or_else(|| RecoveryError::Unknown("the server makes no backups to this target".to_owned()))?;
-        Ok(self.change(&plan.record.name, |_| None).await.map(drop)?)
+        match (plan, self.forget_spans(id).await?) {
+            (Some(plan), _) => Ok(self.change(&plan.record.name, |_| None).await.map(drop)?),
+            (None, true) => Ok(()),
+            (None, false) => {
+                Err(RecoveryError::Unknown("the server makes no backups to this target".to_owned()))
+            }
+        }
     }
 
     /// Makes the next backup of a plan, deletes old ones, and records the result in the plan.
@@ -127,11 +133,11 @@ impl Backups<'_> {
             None => tracing::info!(target = plan.name, "a backup is complete"),
         }
         let record = |now: Option<BackupPlan>| {
-            let (now, BackupPlan { last, failure, omission, span, locks, .. }) = (now?, after.clone());
+            let (now, BackupPlan { last, failure, omission, locks, .. }) = (now?, after.clone());
             // A request that came during the backup wants a later moment.
             let requested = now.requested.filter(|requested| Some(*requested) != plan.requested);
-            let span = if failure.is_none() { span } else { now.span };
-            Some(BackupPlan { requested, last, failure, omission, span, locks, ..now })
+            let begins_branch = now.begins_branch && (after.begins_branch || !plan.begins_branch);
+            Some(BackupPlan { requested, last, failure, omission, begins_branch, locks, ..now })
         };
         self.change(&plan.name, record).await.map(drop)
     }
@@ -139,13 +145,22 @@ impl Backups<'_> {
     /// Does the steps of a backup, and writes their results into the plan.
     async fn attempt<P: Throttle>(self, plan: &mut BackupPlan, throttle: &P) -> Result<(), RecoveryError> {
         let (repository, origin) = self.admit(plan).await?;
-        // This makes room in a full target. If it fails, it fails again after the backup, and is reported there.
-        if let Err(error) = repository.collect_garbage().await {
-            tracing::debug!(%error, "the files of deleted backups stay");
-        }
+        // This makes room in a full target. Its failure must not prevent a backup.
+        let collected = repository.collect_garbage(self.store).await;
         repository.raise_format().await?;
         repository.remove_known_damage().await?;
-        let manifest = self.create(plan, &repository, origin, throttle).await?;
+        let manifest = match (self.create(&repository, origin, throttle).await, collected) {
+            (Err(error), Err(cause)) if target::is_full(&error) => {
+                return refuse(format!("the target is full, and its unused files cannot be deleted: {cause}"));
+            }
+            (Err(error), _) if target::is_full(&error) => {
+                // The next attempt may no longer need what this one has written.
+                let _ = repository.note_garbage().await;
+                return refuse(format!("{error}; `holdall backup delete` makes room"));
+            }
+            (created, _) => created?,
+        };
+        plan.begins_branch = false;
         let time = manifest.summary.time;
         // Older backups stay while the new one is damaged.
         if plan.is_verification_due(time) {
@@ -153,7 +168,7 @@ impl Backups<'_> {
         }
         (plan.omission, plan.last) =
             (self.describe_omission(&manifest).await?, Some(manifest.summary.clone()));
-        let pruned = repository.prune(plan).await;
+        let pruned = repository.prune(plan, self.store).await;
         match repository.extend_locks(&manifest.summary.id, plan.locks).await {
             Ok(locks) => plan.locks = locks,
             Err(error) => {
@@ -169,8 +184,7 @@ impl Backups<'_> {
             }
         }
         let oldest = pruned.map_err(|error| format!("old backups were not deleted: {error}"))?;
-        plan.span = (oldest.min(time), time);
-        Ok(())
+        Ok(self.set_span(&repository, oldest, time).await?)
     }
 
     /// Opens the repository of a plan.

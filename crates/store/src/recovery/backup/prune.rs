@@ -14,6 +14,7 @@ use super::catalog::MANIFESTS;
 use super::catalog::PACKS;
 use super::catalog::PAGES;
 use super::catalog::PackUse;
+use super::catalog::is_out_of_order;
 use super::parts::PARALLEL;
 use super::parts::folder;
 use super::parts::parse_name;
@@ -27,6 +28,7 @@ use crate::recovery::RecoveryError;
 use crate::recovery::backup::catalog::BackupManifest;
 use crate::recovery::backup::repository::Repository;
 use crate::store::Error;
+use crate::store::Store;
 use crate::sys::failpoint::failpoint;
 
 /// Name of the empty file that exists from the deletion of a backup until its files are deleted too.
@@ -42,10 +44,12 @@ struct UsedFiles {
 }
 
 impl Repository {
-    /// Deletes the backups that a plan does not keep, and then unused files. Returns the earliest time of the others.
+    /// Deletes the backups that a plan does not keep, and then unused files. Returns the earliest time of the others, or 0 if their
+    /// dates are out of order.
     /// No backup may be running.
-    pub(super) async fn prune(&self, plan: &BackupPlan) -> Result<Timestamp, RecoveryError> {
+    pub(super) async fn prune(&self, plan: &BackupPlan, store: &Store) -> Result<Timestamp, RecoveryError> {
         let mut ids = self.backup_ids().await?;
+        let is_in_order = !ids.iter().any(|id| is_out_of_order(id));
         if plan.keep.is_none() && plan.periods == [0; 4] {
             ids.truncate(1);
         }
@@ -65,8 +69,13 @@ impl Repository {
         old.append(&mut unreadable);
         self.delete_backups(&old).await?;
         failpoint!("store::backup::before_unlink");
-        self.collect_garbage().await?;
-        Ok(kept.into_iter().map(|at| backups[at].summary.time).min().unwrap_or_default())
+        self.collect_garbage(store).await?;
+        Ok(kept
+            .into_iter()
+            .map(|at| backups[at].summary.time)
+            .min()
+            .filter(|_| is_in_order)
+            .unwrap_or_default())
     }
 
     /// Deletes the manifests of backups. That is safe beside a running backup. The next one deletes their other files.
@@ -89,7 +98,7 @@ impl Repository {
     }
 
     /// Deletes the files that no backup needs, if there may be any. No backup may be running, and none may be damaged.
-    pub(super) async fn collect_garbage(&self) -> Result<(), RecoveryError> {
+    pub(super) async fn collect_garbage(&self, store: &Store) -> Result<(), RecoveryError> {
         if !self.files.has(GARBAGE).await? {
             return Ok(());
         }
@@ -98,9 +107,10 @@ impl Repository {
             self.add_used(&mut used, &self.get(&format!("{MANIFESTS}/{id}")).await?).await?;
         }
         self.files.delete(CHECKPOINT).await?;
-        self.delete_unused_parts(used.references.into_values().collect()).await?;
+        self.delete_unused_parts(used.references.into_values().collect(), store).await?;
         for folder in [PAGES, PACKS, DIGESTS] {
-            self.delete_unused(folder, |name| name.parse().is_ok_and(|id| !used.ids.contains(&id))).await?;
+            self.delete_unused(folder, async |name| Ok(name.parse().is_ok_and(|id| !used.ids.contains(&id))))
+                .await?;
         }
         Ok(self.files.delete(GARBAGE).await?)
     }
@@ -122,15 +132,23 @@ impl Repository {
     }
 
     /// Deletes the parts that none of these packs references. Each pack is read once, before the first folder that it can name.
-    async fn delete_unused_parts(&self, mut packs: Vec<(u8, PackUse)>) -> Result<(), RecoveryError> {
+    /// Parts that the store references stay for the next backup.
+    async fn delete_unused_parts(
+        &self,
+        mut packs: Vec<(u8, PackUse)>,
+        store: &Store,
+    ) -> Result<(), RecoveryError> {
         packs.sort_by_key(|(first, _)| std::cmp::Reverse(*first));
         let mut referenced: HashSet<BlobId> = HashSet::new();
         for first in 0..=u8::MAX {
             while let Some((_, pack)) = packs.pop_if(|(start, _)| *start <= first) {
                 referenced.extend(referenced_by(&self.pack_rows(&pack).await?));
             }
-            self.delete_unused(&folder(first), |name| {
-                parse_name(name).is_some_and(|(blob, ..)| !referenced.contains(&blob))
+            self.delete_unused(&folder(first), async |name| match parse_name(name) {
+                Some((blob, ..)) if !referenced.contains(&blob) => {
+                    Ok(!store.maintenance().is_referenced(blob).await?)
+                }
+                _ => Ok(false),
             })
             .await?;
             referenced.retain(|blob| blob.as_bytes()[0] > first);
@@ -139,10 +157,16 @@ impl Repository {
     }
 
     /// Deletes the files of a folder that are unused, or whose write broke off. Files with other names stay.
-    async fn delete_unused(&self, folder: &str, is_unused: impl Fn(&str) -> bool) -> Result<(), Error> {
-        let mut names = self.files.list(folder).await?;
-        names.retain(|name| is_unused(name) || name.ends_with(".new"));
-        let delete = async |name: String| self.files.delete(&format!("{folder}/{name}")).await;
+    async fn delete_unused(
+        &self,
+        folder: &str,
+        is_unused: impl AsyncFn(&str) -> Result<bool, Error>,
+    ) -> Result<(), Error> {
+        let names = self.files.list(folder).await?;
+        let delete = async |name: String| match name.ends_with(".new") || is_unused(&name).await? {
+            true => self.files.delete(&format!("{folder}/{name}")).await,
+            false => Ok(()),
+        };
         stream::iter(names).map(delete).buffer_unordered(4 * PARALLEL).try_collect().await
     }
 }

@@ -49,6 +49,7 @@ struct RepositoryDescription {
 pub struct Repository {
     pub(super) files: TargetFiles,
     pub(super) salt: String,
+    pub(super) location: String,
     key: Option<Arc<MasterKey>>,
     reads_back: bool,
     entropy: Arc<dyn Entropy>,
@@ -137,7 +138,17 @@ impl Repository {
             }
         };
         let (entropy, written, read) = (Arc::clone(&machine.entropy), AtomicU64::new(0), AtomicU64::new(0));
-        Ok(Self { files, salt, key, reads_back: false, entropy, threads, written, read })
+        Ok(Self {
+            files,
+            salt,
+            location: target.location.clone(),
+            key,
+            reads_back: false,
+            entropy,
+            threads,
+            written,
+            read,
+        })
     }
 
     /// Records the format of this release, so that earlier releases neither restore nor prune its backups.

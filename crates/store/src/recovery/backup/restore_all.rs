@@ -15,6 +15,7 @@ use super::parts::PartFolder;
 use super::parts::by_folder;
 use super::parts::referenced_by;
 use crate::base::BlobId;
+use crate::base::Timestamp;
 use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::keys;
@@ -63,6 +64,8 @@ impl Backups<'_> {
                 failpoint!("store::backup::after_rows");
             }
         }
+        let newest = repository.newest_sound_manifest().await?.summary.time;
+        self.put_span(repository, Timestamp::default(), newest).await?;
         self.store.holds().place(HoldCause::Restored(manifest.summary.id.clone())).await?;
         let mut transaction =
             CopyArrival::complete(CopyKind::Backup, manifest.sequencer).rebuild(self.store).await?;

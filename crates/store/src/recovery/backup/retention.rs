@@ -35,7 +35,7 @@ pub(super) fn kept(plan: &BackupPlan, backups: &[BackupManifest]) -> HashSet<usi
     // Neither an empty server that has taken the target over, nor one that has lost data, may push out the last good backup.
     let writer = |backup: &BackupManifest| {
         let known = if backup.origin.deployment.is_empty() { newest } else { backup };
-        (backup.key_fingerprint, known.origin.deployment.clone())
+        (backup.key_fingerprint, known.origin.deployment.clone(), backup.origin.branch)
     };
     kept.extend(first_of_each(backups, u32::MAX, |backup| Some(writer(backup))));
     kept.extend(first_of_each(backups, u32::MAX, |backup| {

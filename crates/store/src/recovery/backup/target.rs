@@ -13,6 +13,7 @@ use zeroize::Zeroizing;
 use crate::base::Timestamp;
 use crate::client::configured_credentials;
 use crate::client::storage::RemoteStorage as _;
+use crate::client::storage::StorageRefusal;
 use crate::client::storage::s3::BucketClient;
 use crate::client::storage::url::remote_bucket;
 use crate::recovery::RecoveryError;
@@ -205,15 +206,17 @@ async fn on_disk<T: Send + 'static>(
 ) -> Result<T, Error> {
     let work = move || {
         work(&path).map_err(|error| {
-            let advice = if error.kind() == io::ErrorKind::StorageFull {
-                "; `holdall backup delete` makes room"
-            } else {
-                ""
-            };
-            Error::unavailable(format!("cannot {operation} {}: {error}{advice}", path.display()))
+            let reason = format!("cannot {operation} {}: {error}", path.display());
+            let is_full = matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded);
+            Error::unavailable(if is_full { StorageRefusal::Full.because(reason) } else { reason })
         })
     };
     threads.run(work).await?
+}
+
+/// Returns whether a write has failed because the target is full.
+pub(super) fn is_full(error: &RecoveryError) -> bool {
+    matches!(error, RecoveryError::Store(Error::Unavailable { reason }) if StorageRefusal::of(reason) == Some(StorageRefusal::Full))
 }
 
 fn if_present<T>(result: io::Result<T>) -> io::Result<Option<T>> {

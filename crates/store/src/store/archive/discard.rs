@@ -12,13 +12,16 @@ use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::records::ArchiveDeleteTask;
 use crate::meta::records::BackupPlan;
+use crate::meta::records::BackupSpan;
+use crate::meta::records::BackupSummary;
 use crate::store::ArchiveQueue;
 use crate::store::Error;
 
-/// Bound of the time between the date in a task and its commit.
-const COMMIT_TIME_MAX: Duration = Duration::from_secs(60);
+/// Time by which the oldest backup must be later than a release. It covers a clock that was some hours ahead.
+const CLOCK_MARGIN: Duration = Duration::from_secs(24 * 3600);
 
 /// Bytes 6 to 9 of an id that begins with its time. The ids of earlier formats are random.
 const DATED: [u8; 4] = *b"date";
@@ -37,19 +40,37 @@ impl<'a> ArchiveQueue<'a> {
         BlobId::from_bytes(bytes)
     }
 
-    /// Returns whether a backup may reference files that this deployment has released at a time.
-    async fn is_backed_up(self, id: BlobId, released: Timestamp) -> Result<bool, Error> {
+    /// Returns the spans of the backups in all known repositories.
+    pub(crate) async fn backup_spans(self) -> Result<Vec<(RowKey, Stored<BackupSpan>)>, Error> {
+        self.store.metadata.scan(SystemRow::BackupSpan.row(), None, super::BATCH).await
+    }
+
+    /// Returns whether a backup may reference the files of a task.
+    async fn is_backed_up(self, id: BlobId, task: &Stored<ArchiveDeleteTask>) -> Result<bool, Error> {
+        let (spans, released) = (self.backup_spans().await?, task.record.at);
+        // A date after the release is from a wrong clock.
+        let archived = Some(archived_after(id)).filter(|archived| *archived <= released).unwrap_or_default();
+        let overlaps = |Stored { revision, record: span }: &Stored<BackupSpan>| {
+            archived <= span.newest
+                && (*revision < task.revision || span.oldest <= released.plus(CLOCK_MARGIN))
+        };
+        // The backups of an earlier format, and those that this site has made as a standby, have no span.
         let plans = self
             .store
             .metadata
             .scan::<BackupPlan>(keys::recovery::backup_plan(""), None, super::BATCH)
             .await?;
-        // The time of a release is read before its commit, which a snapshot can still miss. A date in the future proves nothing.
-        let (from, to) = (
-            Some(archived_after(id)).filter(|from| *from <= released).unwrap_or_default(),
-            released.plus(COMMIT_TIME_MAX),
-        );
-        Ok(plans.iter().any(|(_, plan)| plan.record.may_have_backup_between(from, to)))
+        let is_unrecorded = |plan: &BackupPlan, last: &BackupSummary| {
+            (last.archived > 0 || plan.every.is_some())
+                && archived <= last.time
+                && spans
+                    .iter()
+                    .all(|(_, span)| span.record.target != plan.name || span.record.newest < last.time)
+        };
+        Ok(spans.iter().any(|(_, span)| overlaps(span))
+            || plans.iter().any(|(_, plan)| {
+                plan.record.last.as_ref().is_some_and(|last| is_unrecorded(&plan.record, last))
+            }))
     }
 
     /// Returns up to `limit` delete tasks after `after`. Their files are referenced by no object, or by none
@@ -83,7 +104,7 @@ impl<'a> ArchiveQueue<'a> {
             return Ok(false);
         }
         if !self.store.role().is_confirmed_by_standby(row.revision).await?
-            || self.is_backed_up(id, row.record.at).await?
+            || self.is_backed_up(id, row).await?
         {
             return Ok(false);
         }

@@ -72,6 +72,9 @@ system_rows! {
     ReplicationScan     "replication-scan/"        ReplicationScan   Deployment   Nothing Copied  Copied  Rebuilt Stays  No    [];
     ReplicationState    "replication-state/"       Cursor            Deployment   Nothing Copied  Copied  Rebuilt Stays  No    [];
 
+    // Every copy shares the archive, so it must know which content backups need.
+    BackupSpan          "backup/span/"             BackupSpan        Deployment   Nothing Copied  Copied  Copied  Stays  No    [];
+
     // With these rows, a restored backup would write to the backups and to the standby of its original.
     Restore             "restore/"                 RestoreTask       Deployment   Nothing Copied  Local   Local   Stays  No    [];
     BackupPlan          "backup/plan/"             BackupPlan        Deployment   Nothing Copied  Local   Local   Goes   Named("backup plans") [];

@@ -1,0 +1,57 @@
+//! Records the times of the backups in each repository, so that the archive keeps their content. Unlike a plan, this row
+//! reaches the standby and restored deployments.
+
+use super::Backups;
+use super::repository::Repository;
+use crate::base::Timestamp;
+use crate::meta::keys::SystemRow;
+use crate::meta::records::BackupPlan;
+use crate::meta::records::BackupSpan;
+use crate::store::Error;
+
+impl Backups<'_> {
+    /// Records a backup whose snapshot was just taken.
+    pub(super) async fn widen_span(self, repository: &Repository, time: Timestamp) -> Result<(), Error> {
+        let old = self.store.metadata.get::<BackupSpan>(&SystemRow::BackupSpan.key(&repository.salt)).await?;
+        let BackupSpan { oldest, newest, .. } = old.map(|row| row.record).unwrap_or_default();
+        // After the clock was set back, the dates of earlier backups are unreliable.
+        self.set_span(repository, if time < newest { Timestamp::default() } else { oldest }, newest.max(time))
+            .await
+    }
+
+    /// Records the span of a repository, if this site deletes in an archive.
+    pub(super) async fn set_span(
+        self,
+        repository: &Repository,
+        oldest: Timestamp,
+        newest: Timestamp,
+    ) -> Result<(), Error> {
+        match self.store.archive_queue().is_configured() && self.store.role().current().await?.is_primary() {
+            true => self.put_span(repository, oldest, newest).await,
+            false => Ok(()),
+        }
+    }
+
+    pub(super) async fn put_span(
+        self,
+        repository: &Repository,
+        oldest: Timestamp,
+        newest: Timestamp,
+    ) -> Result<(), Error> {
+        let span = BackupSpan { target: repository.location.clone(), oldest, newest };
+        self.store.put_row(SystemRow::BackupSpan.key(&repository.salt), &span).await
+    }
+
+    /// Deletes the spans of the target with this id. Returns whether it had any.
+    pub(super) async fn forget_spans(self, id: &str) -> Result<bool, Error> {
+        if !self.store.role().current().await?.is_primary() {
+            return Ok(false);
+        }
+        let mut spans = self.store.archive_queue().backup_spans().await?;
+        spans.retain(|(_, span)| BackupPlan::id_of(&span.record.target) == id);
+        for (row, span) in &spans {
+            self.store.delete_row(row.clone(), Some(span.revision)).await?;
+        }
+        Ok(!spans.is_empty())
+    }
+}
