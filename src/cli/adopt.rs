@@ -50,9 +50,14 @@ pub(super) fn run(args: &AdoptionArgs) -> anyhow::Result<()> {
         "These jobs delete expired data or change other servers. That cannot be undone.",
     )?;
     for job in &jobs {
-        remote.change::<Job>("POST", &format!("/admin/v1/jobs/{}/resume", encoded(job)), NOTHING)?;
+        remote.change::<Job>(
+            "POST",
+            &format!("/admin/v1/jobs/{}/resume?only_holds=true", encoded(job)),
+            NOTHING,
+        )?;
     }
-    args.remote.print(&document, format!("These jobs continue: {}.", jobs.join(", ")))
+    args.remote
+        .print(&document, format!("These jobs continue, unless you have paused them: {}.", jobs.join(", ")))
 }
 
 /// Describes a hold in one line.

@@ -236,6 +236,7 @@ impl<'a> AdminRequest<'a> {
         }
         let takes_query = matches!(
             self.operation,
+            Operation::ResumeJob |
             // The handlers of these operations check their parameters themselves.
             Operation::RemoveVolume
                 | Operation::DrainVolume
@@ -356,11 +357,16 @@ impl<'a> AdminRequest<'a> {
 
     /// Sends a command that ends the pause of a job, and with it its holds.
     async fn resume(&self, status: StatusCode, command: Command) -> Result<HttpResponse, AdminError> {
-        self.job(self.parameter)?;
+        let job = self.job(self.parameter)?;
+        let keeps_pause = match self.query {
+            "" | "only_holds=false" => false,
+            "only_holds=true" => true,
+            _ => return Err(AdminError::invalid("the only parameter is only_holds=true")),
+        };
         if let Some(store) = self.state.store.upgrade() {
             store.holds().release(self.parameter).await?;
         }
-        self.command(status, command)
+        if keeps_pause { Ok(json(status, &job)) } else { self.command(status, command) }
     }
 
     fn command(&self, status: StatusCode, command: Command) -> Result<HttpResponse, AdminError> {

@@ -65,17 +65,15 @@ impl Holds<'_> {
         Ok(())
     }
 
-    /// Adds a jump to that of a running hold. So the hold ends when the clock is corrected.
+    /// Places the hold for a jump. The correction of a fast clock ends its hold. That of a slow one is a jump of its own, because
+    /// what was written meanwhile seems old from then on.
     pub(super) async fn note_jump(self, from: Timestamp, to: Timestamp) -> Result<(), Error> {
         let jump = to.as_secs() as i64 - from.as_secs() as i64;
         self.change(|holds| {
             let earlier =
                 holds.extract_if(.., |hold| matches!(hold.cause, HoldCause::ClockJump { .. })).last();
             let seconds = match earlier.map(|hold| hold.cause) {
-                // Jumps in one direction do not add up: several servers can see the same one.
-                Some(HoldCause::ClockJump { seconds, until })
-                    if until > from && (seconds < 0) != (jump < 0) =>
-                {
+                Some(HoldCause::ClockJump { seconds, until }) if until > from && seconds > 0 && jump < 0 => {
                     seconds + jump
                 }
                 Some(HoldCause::ClockJump { seconds, until }) if until > to && seconds.abs() > jump.abs() => {

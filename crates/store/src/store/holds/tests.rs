@@ -61,3 +61,12 @@ async fn a_resumed_job_is_not_held_again_for_the_same_cause() {
     holds.place(cause).await.unwrap();
     assert!(!holds.is_held("archive").await.unwrap() && holds.is_held("replication").await.unwrap());
 }
+
+#[tokio::test]
+async fn the_correction_of_a_slow_clock_is_held() {
+    let fixture = Fixture::new(1, 1);
+    let (holds, now, past) = (fixture.store.holds(), fixture.store.now(), Timestamp::from_secs(1));
+    holds.note_jump(now, past).await.unwrap();
+    holds.note_jump(past, now).await.unwrap();
+    assert!(holds.is_held("trash").await.unwrap());
+}
