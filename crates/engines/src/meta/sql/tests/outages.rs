@@ -17,8 +17,9 @@ fn no_acknowledged_commit_is_lost_when_connections_break() {
     let database = TestDatabase::create("restart");
     let meta = database.connect();
     let is_over = Arc::new(AtomicBool::new(false));
+    let (committed, commits) = std::sync::mpsc::channel();
     let writer = |number: usize| {
-        let (meta, is_over) = (meta.clone(), Arc::clone(&is_over));
+        let (meta, is_over, committed) = (meta.clone(), Arc::clone(&is_over), committed.clone());
         async move {
             let mut acknowledged = Vec::new();
             for index in 0.. {
@@ -27,7 +28,10 @@ fn no_acknowledged_commit_is_lost_when_connections_break() {
                 }
                 let key = format!("{number} {index}");
                 match meta.commit(put(&key, 1)).await {
-                    Ok(_) => acknowledged.push(key),
+                    Ok(_) => {
+                        acknowledged.push(key);
+                        committed.send(()).unwrap();
+                    }
                     Err(CommitError::Unavailable(_)) => {}
                     Err(error) => panic!("{error}"),
                 }
@@ -37,7 +41,9 @@ fn no_acknowledged_commit_is_lost_when_connections_break() {
     };
     let writers: Vec<_> = (0..8).map(|number| database.spawn(writer(number))).collect();
     for _ in 0..10 {
-        timer::block_for(Duration::from_millis(150));
+        // The connections break when they are in use again.
+        commits.try_iter().for_each(drop);
+        commits.iter().take(16).for_each(drop);
         database.sql(
             "SELECT pg_terminate_backend(pid) FROM pg_stat_activity \
              WHERE datname = current_database() AND pid <> pg_backend_pid()",
