@@ -83,6 +83,10 @@ async fn invited_people_do_not_share_the_queue_of_their_address() {
             .await;
         registrations.push(json!({ "code": invitation["code"], "password": PASSWORD }));
     }
+    // The test is about the length of the queue, not its timeout. Paused time stands still while a blocking task runs.
+    tokio::time::pause();
+    let (_running, ended) = std::sync::mpsc::channel::<()>();
+    let _blocking = tokio::runtime::Handle::current().spawn_blocking(move || ended.recv());
     for (status, reply) in
         join_all(registrations.iter().map(|document| server.api(None, "POST", "register", document))).await
     {
