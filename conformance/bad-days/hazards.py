@@ -249,6 +249,7 @@ def targets(_: None) -> None:
         place.type(f"holdall backup delete $BACKUP --id {backup_ids(place)[0]} --id typo --yes", code=1)
         place.type(f"holdall backup delete $BACKUP --id {backup_ids(place)[0]}\nholdall backup create $BACKUP", "delete")
         equal((len(backup_ids(place)), list(backup.glob("parts/*/*"))), (1, []), "backups and parts")
+        place.type('cp -a $BACKUP other; for _ in 1 2 3; do holdall backup create $BACKUP; mv $BACKUP was; mv other $BACKUP; mv was other; done')
         shutil.rmtree(backup)
         true("mounted" in place.type("holdall backup create $BACKUP", code=1), "a known target is empty")
         place.type("holdall backup create $BACKUP --take-over")
@@ -290,7 +291,7 @@ def stolen_server(_: None) -> None:
             thief.request("DELETE", f"/backups/{key}", {"versionId": version})
             ask(thief, "PUT", f"/backups/{key}", None, b"ransom", with_md5(b"ransom"))
             ask(thief, "DELETE", f"/backups/{key}")
-        new.variables |= {**clock, "FAKETIME": "+59d", "TIME": (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=58)).isoformat()}
+        new.variables |= {**clock, "FAKETIME": "+59d", "DATE": (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=58)).isoformat()}
         true("--as-of" in new.type("holdall backup list $BACKUP", code=1), "the advice")
         new.type(commands_of("backup.md", "restore from a locked bucket"))
         new.server.start()

@@ -16,7 +16,7 @@
 //! `ops` and `jobs` call this module. It has no HTTP code and checks no permissions. Every change of
 //! a version passes [`change`]. The types in [`engines`] hide where metadata and blobs are.
 
-mod archive;
+pub(crate) mod archive;
 pub mod audit;
 pub(crate) mod binding;
 pub(crate) mod blobs;

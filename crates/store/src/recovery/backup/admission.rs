@@ -89,8 +89,11 @@ impl Backups<'_> {
         let (fence, newest) = self.check_token(&repository).await?;
         let is_repetition = plan.requested.is_none()
             && plan.every.is_some_and(|every| self.store.now().distance(newest.interval()) < every);
+        // The last backup can be on another disk that began as a copy of this one.
+        let is_elsewhere = plan.last.as_ref().is_some_and(|last| last.id != newest.summary.id);
+        let accepted = if is_elsewhere { fence.token } else { newest.origin.token };
         let (token, repeats) =
-            (fence.advance(self.store, newest.origin.token).await?, is_repetition.then(|| newest.interval()));
+            (fence.advance(self.store, accepted).await?, is_repetition.then(|| newest.interval()));
         let branch = newest.origin.branch.saturating_add(plan.begins_branch.into());
         Ok((repository, BackupOrigin { deployment, branch, token, repeats, ..BackupOrigin::default() }))
     }

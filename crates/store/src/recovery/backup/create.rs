@@ -35,6 +35,7 @@ use crate::recovery::copier::snapshot::Snapshot;
 use crate::recovery::refuse;
 use crate::store::Error;
 use crate::store::Throttle;
+use crate::store::archive::discard::archived_after;
 use crate::sys::failpoint::failpoint;
 use crate::sys::timer;
 
@@ -73,7 +74,7 @@ impl Backups<'_> {
         let mut manifest = self.new_manifest(&snapshot, repository, time, origin).await?;
         // From here on, the archive keeps what the snapshot references.
         self.widen_span(repository, time).await?;
-        let mut parts = PartCopier::new(self.store, repository);
+        let (mut parts, mut archived) = (PartCopier::new(self.store, repository), None);
         for family in families() {
             let mut after = Some(keys::all(family));
             while let Some(start) = after {
@@ -90,7 +91,7 @@ impl Backups<'_> {
                 }
                 let bytes = page.rows.iter().map(|row| row.length() as u64).sum();
                 for row in page.rows.into_iter().filter(|row| CopyKind::Backup.selects(&row.key)) {
-                    count(&mut manifest.summary, &row)?;
+                    archived = archived.max(count(&mut manifest.summary, &row)?);
                     writer.add(row).await?;
                 }
                 throttle.spent(bytes, timer::since(begun)).await;
@@ -98,6 +99,10 @@ impl Backups<'_> {
             protection = protection.filter(|_| family != ColumnFamily::BlobRef);
         }
         drop(snapshot);
+        // After the clock was set back, content can seem newer than the snapshot that references it.
+        if let Some(archived) = archived.filter(|archived| *archived > time) {
+            self.widen_span(repository, archived).await?;
+        }
         manifest.pages = repository.put_segments(&writer.finish().await?).await?;
         (manifest.summary.written, manifest.summary.read) = repository.transferred();
         // A clone with the same schedule may have ended its backup first, and deleted files of this one.
@@ -179,14 +184,18 @@ async fn previous_segments(repository: &Repository) -> Result<(Vec<RowSegment>, 
     }
 }
 
-/// Adds a row to the figures of a backup.
-fn count(summary: &mut BackupSummary, row: &Row) -> Result<(), Error> {
+/// Adds a row to the figures of a backup. Returns the time at which its content was archived.
+fn count(summary: &mut BackupSummary, row: &Row) -> Result<Option<Timestamp>, Error> {
     summary.buckets += u64::from(row.key.family() == ColumnFamily::Bucket);
-    if keys::bucket_of_object(&row.key).is_some() && !keys::trash::is_entry(&row.key) {
-        let records::Object { head, body } = row.decode::<records::Object>()?.record;
+    let is_in_trash = keys::trash::is_entry(&row.key);
+    if !is_in_trash && keys::bucket_of_object(&row.key).is_none() {
+        return Ok(None);
+    }
+    let records::Object { head, body } = row.decode::<records::Object>()?.record;
+    if !is_in_trash {
         summary.objects += u64::from(!head.is_delete_marker);
         summary.bytes += head.size;
         summary.archived += u64::from(!body.is_on_volumes());
     }
-    Ok(())
+    Ok(body.archived.map(|archived| archived_after(archived.id)))
 }

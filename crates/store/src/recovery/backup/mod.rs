@@ -151,7 +151,9 @@ impl Backups<'_> {
         repository.remove_known_damage().await?;
         let manifest = match (self.create(&repository, origin, throttle).await, collected) {
             (Err(error), Err(cause)) if target::is_full(&error) => {
-                return refuse(format!("the target is full, and its unused files cannot be deleted: {cause}"));
+                return refuse(format!(
+                    "the target is full, and its unused files cannot be deleted: {cause}"
+                ));
             }
             (Err(error), _) if target::is_full(&error) => {
                 // The next attempt may no longer need what this one has written.
@@ -170,6 +172,10 @@ impl Backups<'_> {
             (self.describe_omission(&manifest).await?, Some(manifest.summary.clone()));
         let pruned = repository.prune(plan, self.store).await;
         match repository.extend_locks(&manifest.summary.id, plan.locks).await {
+            Ok(None) if plan.locks.is_some() && plan.requested.is_none() => {
+                let unlocked = "the backup was written, but the target no longer locks new files; `holdall backup create` accepts that";
+                plan.omission.get_or_insert_with(|| unlocked.to_owned());
+            }
             Ok(locks) => plan.locks = locks,
             Err(error) => {
                 let unlocked = format!(
@@ -184,7 +190,7 @@ impl Backups<'_> {
             }
         }
         let oldest = pruned.map_err(|error| format!("old backups were not deleted: {error}"))?;
-        Ok(self.set_span(&repository, oldest, time).await?)
+        Ok(self.narrow_span(&repository, oldest).await?)
     }
 
     /// Opens the repository of a plan.

@@ -10,17 +10,26 @@ use crate::meta::records::BackupSpan;
 use crate::store::Error;
 
 impl Backups<'_> {
-    /// Records a backup whose snapshot was just taken.
+    /// Records a running backup, which references content that was archived up to a time.
     pub(super) async fn widen_span(self, repository: &Repository, time: Timestamp) -> Result<(), Error> {
-        let old = self.store.metadata.get::<BackupSpan>(&SystemRow::BackupSpan.key(&repository.salt)).await?;
-        let BackupSpan { oldest, newest, .. } = old.map(|row| row.record).unwrap_or_default();
+        let BackupSpan { oldest, newest, .. } = self.span(repository).await?;
         // After the clock was set back, the dates of earlier backups are unreliable.
         self.set_span(repository, if time < newest { Timestamp::default() } else { oldest }, newest.max(time))
             .await
     }
 
+    /// Records the time of the oldest backup that has stayed.
+    pub(super) async fn narrow_span(self, repository: &Repository, oldest: Timestamp) -> Result<(), Error> {
+        self.set_span(repository, oldest, self.span(repository).await?.newest).await
+    }
+
+    async fn span(self, repository: &Repository) -> Result<BackupSpan, Error> {
+        let row = self.store.metadata.get::<BackupSpan>(&SystemRow::BackupSpan.key(&repository.salt)).await?;
+        Ok(row.map(|row| row.record).unwrap_or_default())
+    }
+
     /// Records the span of a repository, if this site deletes in an archive.
-    pub(super) async fn set_span(
+    async fn set_span(
         self,
         repository: &Repository,
         oldest: Timestamp,

@@ -27,7 +27,7 @@ const CLOCK_MARGIN: Duration = Duration::from_secs(24 * 3600);
 const DATED: [u8; 4] = *b"date";
 
 /// Returns a time before the files with this id were referenced.
-fn archived_after(id: BlobId) -> Timestamp {
+pub(crate) fn archived_after(id: BlobId) -> Timestamp {
     let is_dated = id.as_bytes()[6..10] == DATED;
     Timestamp::from_millis(if is_dated { (u128::from_be_bytes(*id.as_bytes()) >> 80) as u64 } else { 0 })
 }

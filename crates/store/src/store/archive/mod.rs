@@ -14,7 +14,7 @@
 //! - All files of an archived object share an id, which only the row of that object references. Before the first byte is sent, a commit writes an [`ArchiveDeleteTask`](records::ArchiveDeleteTask) for the id. The commit that references the id deletes this row. So neither a crash nor a delete leaves files in the archive. The task is due an hour later, when abandoned requests to the archive have ended as well.
 //! - Reads of an archived object get the bytes from the archive. They never wait for a restore.
 
-mod discard;
+pub(crate) mod discard;
 mod put;
 mod read;
 pub(super) mod remote;
