@@ -126,7 +126,7 @@ check("lost parts come back in shared mode")(lambda _: rescue(True))
 @check("one damaged object stops neither the backups of the others nor the writes after a handover that it prevents")
 def damaged_object(_: None) -> None:
     with scratch() as (folder, ends):
-        first, second, new = (Place(folder / name, ends) for name in ("first", "second", "new"))
+        first, second, new, third = (Place(folder / name, ends) for name in ("first", "second", "new", "third"))
         record = started(first)
         second.server.start()
         first.type(f"holdall site add {second.admin_url}\nholdall backup create $BACKUP --keep 1")
@@ -140,6 +140,9 @@ def damaged_object(_: None) -> None:
         equal(backup_ids(first)[:-1], complete, "the last complete backup")
         new.type(f"holdall backup restore {first.variables['BACKUP']} $VOLUMES --skip-damaged", code=1)
         new.server.start()
+        third.server.start()
+        new.type(f"holdall site add --no-wait {third.admin_url}")
+        until("the hold on the standby of a restored site", lambda: "was restored" in third.shell("holdall status").stdout)
         equal(ask(new.client(), "GET", "/photos/sound")[1], ask(first.client(), "GET", "/photos/sound")[1], "the sound object")
         second.server.start()
         until("the contact", lambda: second.client().request("HEAD", "/photos/sound")[0] == 200)

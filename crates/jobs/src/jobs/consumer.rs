@@ -51,6 +51,8 @@ impl From<Error> for PassError {
 /// Consumer of the queues of one target.
 pub(super) struct QueueConsumer {
     store: Arc<Store>,
+    /// Name of the job, for its holds.
+    job: &'static str,
     /// Time of the last step of the job.
     heartbeat: Rc<Cell<Instant>>,
     paused: Arc<AtomicBool>,
@@ -105,7 +107,8 @@ impl QueueConsumer {
     pub(super) async fn check(&self) -> Result<(), PassError> {
         let is_running =
             !self.paused.load(Ordering::Relaxed) && timer::since(self.heartbeat.get()) < HEARTBEAT_MAX;
-        let may_serve = is_running && self.hold_lease().await?;
+        let may_serve =
+            is_running && !self.store.holds().is_held(self.job).await? && self.hold_lease().await?;
         if may_serve { Ok(()) } else { Err(PassError::Suspended) }
     }
 
@@ -130,6 +133,7 @@ impl QueueConsumer {
 
 /// Tasks of a job, one for each target. `T` is the definition that a task uses.
 pub(super) struct TargetTasks<T> {
+    job: &'static str,
     heartbeat: Rc<Cell<Instant>>,
     paused: Arc<AtomicBool>,
     by_arn: BTreeMap<String, (T, JoinHandle<()>)>,
@@ -137,7 +141,12 @@ pub(super) struct TargetTasks<T> {
 
 impl<T> TargetTasks<T> {
     pub(super) fn new() -> Self {
-        Self { heartbeat: Rc::new(Cell::new(timer::now())), paused: Arc::default(), by_arn: BTreeMap::new() }
+        Self {
+            job: "",
+            heartbeat: Rc::new(Cell::new(timer::now())),
+            paused: Arc::default(),
+            by_arn: BTreeMap::new(),
+        }
     }
 
     /// Records a step of the job. Consumers read only while the job makes steps.
@@ -147,7 +156,7 @@ impl<T> TargetTasks<T> {
 
     /// Lets the consumers that are created from now on stop as soon as an operator pauses this job.
     pub(super) fn follow(&mut self, control: &JobControl) {
-        self.paused = control.pause_flag();
+        (self.job, self.paused) = (control.name(), control.pause_flag());
     }
 
     /// Creates a consumer that needs the lease with this name.
@@ -161,6 +170,7 @@ impl<T> TargetTasks<T> {
         let paused = Arc::clone(&self.paused);
         QueueConsumer {
             store: Arc::clone(store),
+            job: self.job,
             heartbeat,
             paused,
             has_progress: Cell::new(false),

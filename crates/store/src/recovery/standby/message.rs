@@ -18,6 +18,7 @@ use crate::client::within;
 use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::records::FencingToken;
+use crate::meta::records::JobHold;
 use crate::meta::records::Quota;
 use crate::meta::records::SiteState;
 use crate::meta::transfer;
@@ -65,7 +66,7 @@ pub(super) enum SiteRequest {
     /// Become the standby of the sender.
     Join { stored_master_key: Vec<u8>, force: bool, own_history_until: Timestamp },
     /// Note that the sender is alive, and whether the standby has got all data once.
-    Heartbeat { is_complete: bool },
+    Heartbeat { is_complete: bool, restored: Option<JobHold> },
     /// Make rows of identities and targets equal.
     Rows(Vec<Difference>),
     /// Make buckets equal.

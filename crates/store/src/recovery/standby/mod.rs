@@ -34,6 +34,7 @@ use crate::meta::keys::recovery;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::Event;
+use crate::meta::records::HoldCause;
 use crate::meta::records::SiteProgress;
 use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
@@ -54,7 +55,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 #[derive(Debug, Clone)]
 pub struct SiteStatus {
     pub state: Arc<SiteState>,
-    /// `false` until the standby has got all data once.
+    /// `false` until the standby has got all data once, and while it refuses this site as outdated.
     pub is_complete: bool,
     /// Age of the oldest change that the standby may lack. `None` if this site neither has nor is a standby.
     pub lag: Option<Duration>,
@@ -82,6 +83,9 @@ impl Sites<'_> {
     pub async fn site_status(self) -> Result<Option<SiteStatus>, Error> {
         let Some(state) = self.store.role().current().await?.state else { return Ok(None) };
         let (progress, now) = (self.site_progress().await?, self.store.clock.now());
+        let (refusal, holds) =
+            (state.standby.clone().map(HoldCause::Outdated), self.store.holds().list().await?);
+        let is_refused = holds.iter().any(|hold| Some(&hold.cause) == refusal.as_ref());
         let lag = match (state.role, &state.standby) {
             (SiteRole::Standby, _) => Some(now.distance(progress.equal_at)),
             (_, Some(_)) if !progress.is_complete => Some(now.since(progress.equal_at)),
@@ -93,7 +97,7 @@ impl Sites<'_> {
         };
         let lacks_archive = self.store.site.primary_has_archive.load(Ordering::Relaxed)
             && !self.store.archive_queue().is_configured();
-        Ok(Some(SiteStatus { state, is_complete: progress.is_complete, lag, lacks_archive }))
+        Ok(Some(SiteStatus { state, is_complete: progress.is_complete && !is_refused, lag, lacks_archive }))
     }
 
     /// Makes the server at a URL the standby of this site. With `force`, it may have data that is not known to be older.

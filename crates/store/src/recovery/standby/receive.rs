@@ -115,7 +115,10 @@ impl Sites<'_> {
         }
         let (incoming, own_until) = (&self.store.site.incoming, self.own_history_until().await?);
         Ok(match message.request {
-            SiteRequest::Join { .. } | SiteRequest::Heartbeat { .. } | SiteRequest::Probe => SiteReply::Done,
+            SiteRequest::Heartbeat { restored, .. } => {
+                self.store.holds().follow_restore(restored).await.map(|()| SiteReply::Done)?
+            }
+            SiteRequest::Join { .. } | SiteRequest::Probe => SiteReply::Done,
             SiteRequest::Rows(rows) => self.copy_rows(rows, own_until).await.map(|()| SiteReply::Done)?,
             SiteRequest::Receipts(rows) => self.copy_receipts(rows).await.map(|()| SiteReply::Done)?,
             SiteRequest::Buckets { buckets, keeps } => {
@@ -232,7 +235,7 @@ impl Sites<'_> {
     async fn note_contact(self, message: &SiteMessage) -> Result<(), Error> {
         self.store.site.primary_has_archive.store(message.has_archive, Ordering::Relaxed);
         let (old, now) = (self.site_progress().await?, self.store.clock.now());
-        let is_complete = if let SiteRequest::Heartbeat { is_complete } = message.request {
+        let is_complete = if let SiteRequest::Heartbeat { is_complete, .. } = message.request {
             is_complete
         } else {
             old.is_complete

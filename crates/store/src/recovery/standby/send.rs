@@ -244,13 +244,15 @@ impl SiteSession {
         // Another server may have run the job meanwhile.
         self.link.token = Fence::of_sites(store).await?.token;
         self.is_token_accepted.set(false);
-        if let SiteReply::Restarting = self.send(store, SiteRequest::Heartbeat { is_complete }).await? {
+        let restored = store.holds().of_restore().await?;
+        let heartbeat = || SiteRequest::Heartbeat { is_complete, restored: restored.clone() };
+        if let SiteReply::Restarting = self.send(store, heartbeat()).await? {
             return Ok(false);
         }
         // This outdates the copies that were made while the server was stopped, even if no client writes.
         if !self.has_own_token {
             self.advance_token(store).await?;
-            self.send(store, SiteRequest::Heartbeat { is_complete }).await?;
+            self.send(store, heartbeat()).await?;
             let refusal = self.link.state.standby.clone().map(HoldCause::Outdated);
             store.holds().lift(|cause| Some(cause) == refusal.as_ref()).await?;
             self.has_own_token = true;

@@ -65,6 +65,21 @@ impl Holds<'_> {
         Ok(())
     }
 
+    /// Fails if the clock is far from that of a shared database. A server with the right clock can end the hold of all servers.
+    pub(super) async fn check_against_database(self) -> Result<(), Error> {
+        let differs =
+            || self.store.is_shared() && self.store.now().distance(self.store.shared_time()) >= JUMP_MIN;
+        if differs() {
+            self.store.refresh().await?;
+        }
+        match differs() {
+            true => {
+                Err(Error::unavailable("the clock of this server differs from that of the database by hours"))
+            }
+            false => Ok(()),
+        }
+    }
+
     /// Places the hold for a jump. The correction of a fast clock ends its hold. That of a slow one is a jump of its own, because
     /// what was written meanwhile seems old from then on.
     pub(super) async fn note_jump(self, from: Timestamp, to: Timestamp) -> Result<(), Error> {

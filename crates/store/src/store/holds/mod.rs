@@ -50,6 +50,7 @@ impl Holds<'_> {
     pub async fn is_held(self, job: &str) -> Result<bool, Error> {
         if EXPIRING_JOBS.contains(&job) {
             self.check_clock().await?;
+            self.check_against_database().await?;
         }
         Ok(can_be_held(job) && self.list().await?.iter().any(|hold| hold.jobs.iter().any(|held| held == job)))
     }
@@ -87,6 +88,27 @@ impl Holds<'_> {
         self.change(|holds| holds.retain(|hold| !is_gone(&hold.cause))).await
     }
 
+    /// Returns the hold after a restore, unless all its jobs are resumed.
+    pub(crate) async fn of_restore(self) -> Result<Option<JobHold>, Error> {
+        Ok(self
+            .list()
+            .await?
+            .into_iter()
+            .find(|hold| matches!(hold.cause, HoldCause::Restored(_)) && !hold.jobs.is_empty()))
+    }
+
+    /// Gives a standby that hold of its primary, so that a promotion does not adopt a restored deployment.
+    pub(crate) async fn follow_restore(self, of_primary: Option<JobHold>) -> Result<(), Error> {
+        if self.of_restore().await? == of_primary {
+            return Ok(());
+        }
+        self.change(|holds| {
+            holds.retain(|hold| !matches!(hold.cause, HoldCause::Restored(_)));
+            holds.extend(of_primary.clone());
+        })
+        .await
+    }
+
     /// Removes a job from all holds, because an operator has resumed it.
     pub async fn release(self, job: &str) -> Result<(), Error> {
         if !can_be_held(job) {
@@ -96,7 +118,10 @@ impl Holds<'_> {
     }
 
     fn new_hold(self, cause: HoldCause) -> JobHold {
-        let sending = SENDING_JOBS.into_iter().filter(|_| !matches!(cause, HoldCause::ClockJump { .. }));
+        let sending = SENDING_JOBS
+            .into_iter()
+            .filter(|job| *job != "archive" || !self.store.is_shared())
+            .filter(|_| !matches!(cause, HoldCause::ClockJump { .. }));
         JobHold { jobs: EXPIRING_JOBS.into_iter().chain(sending).map(str::to_owned).collect(), cause }
     }
 
