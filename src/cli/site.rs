@@ -24,6 +24,7 @@ use holdall_core::sys::timer;
 use holdall_front::api::admin::recovery::wire::NewStandby;
 use holdall_front::api::admin::recovery::wire::PromotionDocument;
 use holdall_front::api::admin::recovery::wire::SiteDocument;
+use holdall_front::api::admin::wire::Redundancy;
 use holdall_store::store::records::SiteRole;
 
 /// Keep a second Holdall equal to this one, and let it take over
@@ -160,6 +161,11 @@ fn promote(remote: &mut AdminClient, options: &RemoteArgs, force: bool) -> anyho
     if let Some(missed) = promotion.missed_seconds {
         text.push(format_args!("The old primary has not handed over. Its writes of the last {missed:.0} seconds may be missing here."));
         text.push("It goes on accepting writes until it reaches this site, so send all clients here.");
+    }
+    if remote.get::<Redundancy>("/admin/v1/redundancy").is_ok_and(|redundancy| redundancy.lost > 0) {
+        text.push(
+            "This site has lost parts. Keep the data of the other one: as the standby, it repairs them.",
+        );
     }
     text.push("Backup schedules are not copied. Check those of this site with `holdall backup list`.");
     text.push("To make the other site the standby, run `holdall site add URL` here.");

@@ -1,4 +1,4 @@
-//! Sends two kinds of changes ahead while a batch keeps failing: those of identities, because they can be revocations, and the
+//! Sends two kinds of changes ahead while a batch keeps failing: those of permissions, because they can be revocations, and the
 //! deletions that make room on a full standby. They stay in the queue, and are sent again in their turn.
 
 use std::collections::HashSet;
@@ -46,6 +46,7 @@ impl SiteSession {
             let identities =
                 of_access.filter(|row| matches!(row.family(), ColumnFamily::Identity | ColumnFamily::System));
             self.send_ahead(store, identities.cloned().collect(), keeps, throttle).await?;
+            self.send_ahead(store, private_buckets(store, changes.concat()).await?, keeps, throttle).await?;
             for row in self.obsolete_versions(store, changes.concat()).await? {
                 // The deletion of a version travels with the latest one of its key, which may not fit.
                 if let Err(error) = self.send_ahead(store, HashSet::from([row]), keeps, throttle).await {
@@ -117,6 +118,20 @@ pub(super) async fn first_blobs(store: &Store, rows: Vec<RowKey>) -> Result<Vec<
         );
     }
     Ok(found)
+}
+
+/// Returns the buckets among some rows that have neither a policy nor an ACL. A new grant must not overtake the deletions before it.
+async fn private_buckets(store: &Store, mut rows: Vec<RowKey>) -> Result<HashSet<RowKey>, Error> {
+    rows.retain(|row| row.family() == ColumnFamily::Bucket);
+    let mut private = HashSet::new();
+    for row in rows {
+        let Some(bucket) = store.metadata.get::<records::Bucket>(&row).await? else { continue };
+        let has_policy = bucket.record.configuration::<records::BucketPolicy>()?.is_some();
+        if !has_policy && bucket.record.configuration::<records::BucketAcl>()?.is_none() {
+            private.insert(row);
+        }
+    }
+    Ok(private)
 }
 
 fn decides_access(row: &RowKey) -> bool {
