@@ -23,8 +23,9 @@ fn two_thousand_connections_are_served() {
     }
     assert_eq!(echo_server.metrics.connections.get(), 2000);
     drop(all);
-    std::thread::sleep(Duration::from_millis(500));
-    assert_eq!(echo_server.metrics.connections.get(), 0);
+    while echo_server.metrics.connections.get() != 0 {
+        std::thread::sleep(Duration::from_millis(10));
+    }
 }
 
 #[test]

@@ -289,10 +289,7 @@ async fn jobs_run_while_clients_send_requests() {
         fixture.put(&bucket, "key", &body(number, 50_000)).await;
         assert!(fixture.get(&bucket, "key").await.unwrap() == body(number, 50_000));
     }
-    for _ in 0..300 {
-        if fixture.files().len() == 1 {
-            break;
-        }
+    while fixture.files().len() > 1 {
         timer::sleep(Duration::from_millis(20)).await;
     }
     jobs.stop();

@@ -72,7 +72,9 @@ fn more_refused_events_than_fit_into_memory_block_nothing_and_arrive_in_order() 
         assert!(
             got.iter().filter(|message| message.key == "bucket/bad-7").map(|message| &message.id).is_sorted()
         );
-        assert!(aside(&fixture).await.is_empty());
+        // A row is deleted after the target has confirmed its event. Held events have no error that would show them until then.
+        run_until(&mut job, async || aside(&fixture).await.is_empty()).await;
+        assert_eq!(keys(&one).len(), 1262);
     });
 }
 

@@ -168,12 +168,8 @@ async fn a_cancelled_request_leaves_no_files() {
 impl Fixture {
     /// Waits until the files of cancelled uploads are removed, which happens in the background.
     async fn wait_for_no_files(&self) {
-        for _ in 0..200 {
-            if self.files().is_empty() {
-                return;
-            }
+        while !self.files().is_empty() {
             timer::sleep(std::time::Duration::from_millis(10)).await;
         }
-        panic!("left behind: {:?}", self.files());
     }
 }

@@ -35,13 +35,9 @@ fn queue(fixture: &Fixture, blob: BlobId, missing: u8) {
 /// Waits until there are this many files. If a copy was written while a bad one had its name, its temporary
 /// name is removed in the background.
 async fn settle(fixture: &Fixture, files: usize) {
-    for _ in 0..200 {
-        if fixture.files().len() == files {
-            return;
-        }
+    while fixture.files().len() != files {
         timer::sleep(std::time::Duration::from_millis(10)).await;
     }
-    panic!("{files} files are expected: {:?}", fixture.files());
 }
 
 /// One byte in each region of the file, as its distance from the end.

@@ -88,7 +88,9 @@ async fn a_full_store_serves_reads_and_deletes_and_accepts_writes_after_space_is
         assert!(ward.missing().is_empty());
         // No file of the refused uploads remains. There are three copies of `old` and of the object of each
         // round.
-        timer::sleep(Duration::from_millis(200)).await;
+        while ward.fixture.files().len() > 12 {
+            timer::sleep(Duration::from_millis(10)).await;
+        }
         assert_eq!(ward.fixture.files().len(), 12);
     }
 }
