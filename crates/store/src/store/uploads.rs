@@ -40,6 +40,8 @@ use crate::meta::Transaction;
 use crate::meta::UploadPage;
 use crate::meta::UploadQuery;
 use crate::meta::keys;
+use crate::meta::records::CreationHeaders;
+use crate::meta::records::DetailedEndedUpload;
 use crate::meta::records::DetailedPart;
 use crate::meta::records::DetailedUpload;
 use crate::meta::records::EndedUpload;
@@ -105,21 +107,25 @@ impl<'a> UploadTable<'a> {
         bucket: &Bucket,
         upload: &Upload,
     ) -> Result<(), UpdateError<std::convert::Infallible>> {
-        self.create_after(bucket, upload, None).await
+        self.create_detailed(
+            bucket,
+            &DetailedUpload { upload: upload.clone(), predecessor: None, headers: Vec::new() },
+        )
+        .await
     }
 
-    /// The same, and records what the key is at this time.
+    /// The same, and records what the key and the request are at this time.
     #[doc(hidden)]
-    pub async fn create_after(
+    pub async fn create_detailed(
         self,
         bucket: &Bucket,
-        upload: &Upload,
-        predecessor: Option<Predecessor>,
+        detailed: &DetailedUpload,
     ) -> Result<(), UpdateError<std::convert::Infallible>> {
         self.store.check_room()?;
+        let upload = &detailed.upload;
         let mut transaction = bucket_transaction(bucket.record.id);
         let row = keys::open_upload(bucket.record.id, &upload.key, &upload.id);
-        transaction.put(row, &DetailedUpload { upload: upload.clone(), predecessor });
+        transaction.put(row, detailed);
         self.store.outbox().schedule_abortion(&mut transaction, &bucket.record, upload)?;
         self.store.charges().charge_upload(&mut transaction, (bucket.record.id, upload), None, None).await?;
         transaction.expect_quota(bucket.record.id);
@@ -150,9 +156,32 @@ impl<'a> UploadTable<'a> {
         key: &ObjectKey,
         id: &UploadId,
     ) -> Result<Option<Predecessor>, Error> {
-        let row =
-            self.store.metadata.get::<DetailedUpload>(&keys::open_upload(bucket, key.as_str(), id)).await?;
-        Ok(row.and_then(|row| row.record.predecessor))
+        Ok(self.detailed(bucket, key, id).await?.and_then(|row| row.record.predecessor))
+    }
+
+    /// Returns the headers that have created an open or recently completed upload; `None` if an earlier release has opened it.
+    #[doc(hidden)]
+    pub async fn creation_headers(
+        self,
+        bucket: BucketId,
+        key: &ObjectKey,
+        id: &UploadId,
+    ) -> Result<Option<CreationHeaders>, Error> {
+        if let Some(open) = self.detailed(bucket, key, id).await? {
+            return Ok(open.record.predecessor.and(Some(open.record.headers)));
+        }
+        let row = keys::ended_upload(bucket, key.as_str(), id);
+        let ended = self.store.metadata.get::<DetailedEndedUpload>(&row).await?;
+        Ok(Some(ended.map(|row| row.record.headers).unwrap_or_default()))
+    }
+
+    async fn detailed(
+        self,
+        bucket: BucketId,
+        key: &ObjectKey,
+        id: &UploadId,
+    ) -> Result<Option<Stored<DetailedUpload>>, Error> {
+        self.store.metadata.get(&keys::open_upload(bucket, key.as_str(), id)).await
     }
 
     /// Returns whether an upload was aborted recently.
@@ -324,9 +353,10 @@ impl<'a> UploadTable<'a> {
     ) -> Result<CompleteOutcome, UpdateError<R>> {
         let (objects, bucket_id) = (self.store.objects(), bucket.record.id);
         let complete = async |mut change: KeyChange<'_>, (was_charged, is_redundant): &mut (bool, bool)| {
-            let Some(upload) = self.get(bucket_id, key, id).await? else {
+            let Some(Stored { revision, record }) = self.detailed(bucket_id, key, id).await? else {
                 return self.earlier_completion(bucket_id, key, id).await;
             };
+            let (upload, headers) = (Stored { revision, record: record.upload }, record.headers);
             let rows = self.part_rows(Some(bucket_id), id, 0, PARTS_MAX).await?;
             let parts: Vec<Part> = rows.iter().map(|(_, row)| row.record.clone()).collect();
             let completion = plan(&upload.record, &parts).map_err(UpdateError::Refused)?;
@@ -342,7 +372,7 @@ impl<'a> UploadTable<'a> {
             *was_charged = self.store.charges().discharge_upload(change.rows(), bucket_id, id).await?;
             change.write(&mut pending, Provenance::Dated, &check).await?;
             let committed = CommittedObject::of(change.key, &pending.object);
-            self.end_upload(change.rows(), bucket_id, &upload, completed_outcome(&committed));
+            self.end_upload(change.rows(), bucket_id, &upload, completed_outcome(&committed), headers);
             Ok(CompleteOutcome::Done(committed))
         };
         let mut cleanup = (false, false);
@@ -397,13 +427,14 @@ impl<'a> UploadTable<'a> {
         bucket: BucketId,
         upload: &Stored<Upload>,
         outcome: UploadOutcome,
+        headers: CreationHeaders,
     ) {
         let Upload { key, id, .. } = &upload.record;
         let open = keys::open_upload(bucket, key, id);
         transaction.expect(Expect::Revision(open.clone(), upload.revision));
         transaction.delete(open);
         let ended = EndedUpload { id: *id, at: self.store.clock.now(), outcome };
-        transaction.put(keys::ended_upload(bucket, key, id), &ended);
+        transaction.put(keys::ended_upload(bucket, key, id), &DetailedEndedUpload { ended, headers });
     }
 
     pub(super) fn pending_object(self, upload: &Upload, completion: Completion) -> PendingObject {
@@ -461,7 +492,7 @@ impl<'a> UploadTable<'a> {
             let rows = self.part_rows(Some(bucket), id, 0, PARTS_MAX).await?;
             let mut transaction = Transaction::new();
             self.consume_parts(&mut transaction, &rows, &[]);
-            self.end_upload(&mut transaction, bucket, &upload, UploadOutcome::Aborted);
+            self.end_upload(&mut transaction, bucket, &upload, UploadOutcome::Aborted, Vec::new());
             let was_charged = self.store.charges().discharge_upload(&mut transaction, bucket, id).await?;
             if self.store.try_commit(transaction).await? {
                 self.limit_ended_uploads(bucket, was_charged).await;

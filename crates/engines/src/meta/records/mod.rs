@@ -181,6 +181,8 @@ pub use trash::TrashExpiry;
 pub use trash::TrashSince;
 pub use trash::TrashSize;
 pub use trash::TrashedBucket;
+pub use upload::CreationHeaders;
+pub use upload::DetailedEndedUpload;
 pub use upload::DetailedPart;
 pub use upload::DetailedUpload;
 pub use upload::EndedUpload;

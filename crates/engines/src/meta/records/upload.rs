@@ -94,19 +94,24 @@ impl Record for Upload {
     }
 }
 
-/// An open upload, with what its key was when it began.
+/// The headers of CreateMultipartUpload that conditions of policies can read, with their values.
+pub type CreationHeaders = Vec<(String, String)>;
+
+/// An open upload, with what its key and its request were when it began.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DetailedUpload {
     pub upload: Upload,
     /// `None` in the uploads of earlier releases.
     pub predecessor: Option<Predecessor>,
+    /// Empty in the uploads of earlier releases.
+    pub headers: CreationHeaders,
 }
 
 impl Record for DetailedUpload {
-    const FORMAT: u8 = 4;
+    const FORMAT: u8 = 5;
 
     fn added_since(format: u8) -> usize {
-        Upload::added_since(format) + usize::from(format < Self::FORMAT)
+        Upload::added_since(format) + usize::from(format < 4) + usize::from(format < 5)
     }
 }
 
@@ -135,8 +140,28 @@ impl Record for EndedUpload {
     // Since format 3, a version id can be a UUID.
     const FORMAT: u8 = 3;
 
+    /// A row with details begins with the result.
+    fn reads(format: u8) -> bool {
+        DetailedEndedUpload::reads(format)
+    }
+
     fn added_since(format: u8) -> usize {
         usize::from(format < 2)
+    }
+}
+
+/// An ended upload, with the headers that authorize a repetition of its completion.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DetailedEndedUpload {
+    pub ended: EndedUpload,
+    pub headers: CreationHeaders,
+}
+
+impl Record for DetailedEndedUpload {
+    const FORMAT: u8 = 4;
+
+    fn added_since(format: u8) -> usize {
+        EndedUpload::added_since(format) + usize::from(format < Self::FORMAT)
     }
 }
 

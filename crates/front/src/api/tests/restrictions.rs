@@ -145,7 +145,23 @@ async fn an_append_accepts_only_the_attributes_of_the_object() {
 }
 
 #[actix_rt::test]
-async fn a_policy_that_requires_encryption_accepts_the_steps_of_an_encrypted_upload() {
+async fn a_policy_that_requires_an_attribute_accepts_the_steps_of_an_upload_that_has_it() {
+    let kms = [
+        ("x-amz-server-side-encryption", "aws:kms"),
+        ("x-amz-server-side-encryption-aws-kms-key-id", "orders"),
+    ];
+    for (key, value, headers) in [
+        ("x-amz-server-side-encryption-aws-kms-key-id", "orders", &kms[..]),
+        ("x-amz-acl", "bucket-owner-full-control", &[("x-amz-acl", "bucket-owner-full-control")]),
+        ("x-amz-storage-class", "STANDARD_IA", &[("x-amz-storage-class", "STANDARD_IA")]),
+        ("RequestObjectTag/a", "b", &[("x-amz-tagging", "a=b")]),
+    ] {
+        upload_under_policy(key, value, headers).await;
+    }
+}
+
+/// Checks a policy that requires a value of a condition key, which these headers give it.
+async fn upload_under_policy(key: &str, value: &str, headers: &[(&str, &str)]) {
     let server = Server::with_bucket().await;
     let create = async |headers: &[(&str, &str)]| {
         format!(
@@ -154,22 +170,18 @@ async fn a_policy_that_requires_encryption_accepts_the_steps_of_an_encrypted_upl
         )
     };
     let plain = create(&[]).await;
-    let policy = br#"{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":"*","Action":"s3:PutObject",
-        "Resource":"arn:aws:s3:::bkt/*","Condition":{"StringNotEquals":{"s3:x-amz-server-side-encryption-aws-kms-key-id":"orders"}}}]}"#;
-    assert_eq!(server.send("PUT", "/bkt?policy", &[], policy).await.status, 204);
-    let encrypted = create(&[
-        ("x-amz-server-side-encryption", "aws:kms"),
-        ("x-amz-server-side-encryption-aws-kms-key-id", "orders"),
-    ])
-    .await;
-    let claim = [("x-amz-server-side-encryption-aws-kms-key-id", "orders")];
-    assert_eq!(server.send("PUT", &format!("{plain}&partNumber=1"), &claim, b"x").await.status, 403);
-    let part = server.send("PUT", &format!("{encrypted}&partNumber=1"), &[], b"x").await;
+    let policy = r#"{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":"*","Action":"s3:PutObject",
+        "Resource":"arn:aws:s3:::bkt/*","Condition":{"StringNotEquals":{"s3:KEY":"VALUE"}}}]}"#;
+    let policy = policy.replace("KEY", key).replace("VALUE", value);
+    assert_eq!(server.send("PUT", "/bkt?policy", &[], policy.as_bytes()).await.status, 204);
+    let allowed = create(headers).await;
+    assert_eq!(server.send("PUT", &format!("{plain}&partNumber=1"), headers, b"x").await.status, 403);
+    let part = server.send("PUT", &format!("{allowed}&partNumber=1"), &[], b"x").await;
     let etag = part.header("etag").unwrap();
     let parts = format!(
         "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part></CompleteMultipartUpload>"
     );
-    for (upload, status) in [(&encrypted, 200), (&encrypted, 200), (&plain, 403)] {
+    for (upload, status) in [(&allowed, 200), (&allowed, 200), (&plain, 403)] {
         assert_eq!(server.send("POST", upload, &[], parts.as_bytes()).await.status, status);
     }
     assert_eq!(server.send("PUT", "/bkt/k", &[], b"x").await.status, 403);

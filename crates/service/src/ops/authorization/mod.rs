@@ -9,7 +9,7 @@ pub(super) mod bucket_access;
 pub(super) mod bucket_access_cache;
 mod minio;
 pub mod required_permissions;
-mod upload_encryption;
+pub(super) mod upload_headers;
 
 use std::borrow::Cow;
 use std::cell::Cell;
@@ -159,13 +159,7 @@ impl Authorizer<'_> {
             _ => {}
         }
         self.refuse_probes(operation_request.operation)?;
-        let tags = match self.context.request.header("x-amz-tagging") {
-            // Tags that cannot be parsed are refused with the request.
-            Some(text) => {
-                tagging::of_new_object(&text).or_else(|_| tagging::of_copy(&text)).unwrap_or_default()
-            }
-            None => Vec::new(),
-        };
+        let tags = requested_tags(self.context.request);
         let change = RequestedChange {
             tags: &tags,
             is_new: required_permissions::creates_resource(operation_request.operation),
@@ -444,6 +438,12 @@ impl Authorizer<'_> {
             None => self.service.bucket(name).await,
         }
     }
+}
+
+/// Returns the tags in the header of a request. Those that cannot be parsed are refused with the request.
+fn requested_tags(request: &dyn RequestValues) -> tagging::Tags {
+    let Some(text) = request.header("x-amz-tagging") else { return Vec::new() };
+    tagging::of_new_object(&text).or_else(|_| tagging::of_copy(&text)).unwrap_or_default()
 }
 
 /// Returns whether a policy of the caller has a condition on the tags of existing objects.

@@ -5,6 +5,7 @@ use twox_hash::XxHash3_128;
 use crate::base::UploadId;
 use crate::ops::Error;
 use crate::ops::OperationContext;
+use crate::ops::authorization::upload_headers::creation_headers;
 use crate::ops::encryption::EncryptionInfo;
 use crate::ops::object::Expiration;
 use crate::ops::object::NewObjectAttributes;
@@ -14,6 +15,7 @@ use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
 use crate::store::Bucket;
+use crate::store::records::DetailedUpload;
 use crate::store::records::Predecessor;
 use crate::store::records::Upload;
 
@@ -82,7 +84,13 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
         encryption: new.encryption,
         restoration: None,
     };
-    call.store().uploads().create_after(&bucket, &upload, Some(predecessor)).await?;
+    let detailed = DetailedUpload {
+        upload,
+        predecessor: Some(predecessor),
+        headers: creation_headers(call.context.request),
+    };
+    call.store().uploads().create_detailed(&bucket, &detailed).await?;
+    let upload = detailed.upload;
     let encryption = EncryptionInfo::of(upload.encryption.as_deref(), requested.customer_key());
     let abortion = call.abortion(&bucket, &input.key, upload.initiated)?;
     Ok(Output { upload_id: upload.id, checksum, abortion, encryption })

@@ -59,13 +59,27 @@ fn upload_with_all_fields() {
 fn upload_without_optional_fields() {
     let upload = Upload::new(ID, "k", Timestamp::from_millis(9), "me");
     assert_row(&upload, 3, "06*16 01 'k' 09 02 'me' 00*7 00*3 00*7");
-    let detailed = DetailedUpload { upload: upload.clone(), predecessor: Some(Predecessor::of(None)) };
-    assert_row(&detailed, 4, "06*16 01 'k' 09 02 'me' 00*7 00*3 00*7 01 00");
+    let headers = vec![("n".to_owned(), "v".to_owned())];
+    let detailed =
+        DetailedUpload { upload: upload.clone(), predecessor: Some(Predecessor::of(None)), headers };
+    assert_row(&detailed, 5, "06*16 01 'k' 09 02 'me' 00*7 00*3 00*7 01 00 01 01 'n' 01 'v'");
     // Each of the two records reads the rows of the other.
     let key = keys::system("row");
     assert_eq!(codec::decode::<Upload>(&key, &codec::encode(&detailed)).unwrap().record, upload);
     let old = codec::decode::<DetailedUpload>(&key, &codec::encode(&upload)).unwrap().record;
-    assert_eq!(old, DetailedUpload { predecessor: None, ..detailed });
+    assert_eq!(old, DetailedUpload { predecessor: None, headers: Vec::new(), ..detailed });
+}
+
+#[test]
+fn ended_uploads_with_and_without_headers_read_each_other() {
+    let ended = EndedUpload { id: ID, at: Timestamp::from_millis(9), outcome: UploadOutcome::Aborted };
+    let detailed =
+        DetailedEndedUpload { ended: ended.clone(), headers: vec![("n".to_owned(), "v".to_owned())] };
+    assert_row(&detailed, 4, "06*16 09 01 01 01 'n' 01 'v'");
+    let key = keys::system("row");
+    assert_eq!(codec::decode::<EndedUpload>(&key, &codec::encode(&detailed)).unwrap().record, ended);
+    let old = codec::decode::<DetailedEndedUpload>(&key, &codec::encode(&ended)).unwrap().record;
+    assert_eq!(old, DetailedEndedUpload { headers: Vec::new(), ..detailed });
 }
 
 #[test]
