@@ -40,9 +40,12 @@ pub fn refuse_unsupported(request: &Request<'_>, operation: Operation) -> Result
 /// Refuses the fields of a form that would be refused as headers.
 pub(in crate::api::s3) fn refuse_unsupported_fields<'a>(
     request: &Request<'_>,
-    mut names: impl Iterator<Item = &'a str>,
+    mut fields: impl Iterator<Item = (&'a str, &'a str)>,
 ) -> Result<(), Error> {
-    names.try_for_each(|name| refuse_misplaced(request, Operation::PostObject, name))
+    fields.try_for_each(|(name, value)| match name {
+        "content-range" => refuse_partial_range(request, value),
+        _ => refuse_misplaced(request, Operation::PostObject, name),
+    })
 }
 
 /// Refuses a header that the operation does not read, if its effect would then be another one than the client wants.
@@ -66,11 +69,8 @@ fn refuse_misplaced(request: &Request<'_>, operation: Operation, name: &str) -> 
         "x-amz-rename-source" => (&[O::RenameObject], "A rename needs the query parameter renameObject."),
         "x-amz-write-offset-bytes" => (&[O::PutObject], "Only PutObject appends to an object."),
         "x-amz-copy-source-range" => (&[O::UploadPartCopy], "Only UploadPartCopy copies a range."),
-        "content-range" if matches!(operation, O::PutObject | O::PostObject) && !is_whole_range(request)? => {
-            (
-                &[],
-                "It replaces the whole object. Use a multipart upload, or x-amz-write-offset-bytes to append.",
-            )
+        "content-range" if matches!(operation, O::PutObject | O::PostObject) => {
+            return refuse_partial_range(request, request.text("content-range")?.unwrap_or_default());
         }
         _ => return Ok(()),
     };
@@ -112,9 +112,8 @@ const fn takes_conditions(operation: Operation) -> bool {
     )
 }
 
-/// Returns whether `Content-Range` does not say that the body is only a part of the object.
-fn is_whole_range(request: &Request<'_>) -> Result<bool, Error> {
-    let range = request.text("content-range")?.unwrap_or_default();
+/// Refuses a `Content-Range` which says that the body is only a part of the object.
+fn refuse_partial_range(request: &Request<'_>, range: &str) -> Result<(), Error> {
     let (span, size) = range.split_once('/').unwrap_or((range, ""));
     let (first, last) = span.split_once('-').unwrap_or((span, ""));
     let number = |text: &str| match text.trim_matches(|c: char| !c.is_ascii_digit()).parse::<u64>() {
@@ -124,7 +123,12 @@ fn is_whole_range(request: &Request<'_>) -> Result<bool, Error> {
     let lengths = [request.text("content-length")?, request.text("x-amz-decoded-content-length")?];
     let end = number(last).map(|last| last.saturating_add(1));
     let sent = lengths.into_iter().flatten().filter_map(number).chain(end).min().unwrap_or(0);
-    Ok(number(first).is_none_or(|first| first == 0) && sent >= number(size).unwrap_or(0))
+    if number(first).is_none_or(|first| first == 0) && sent >= number(size).unwrap_or(0) {
+        return Ok(());
+    }
+    let message = "Content-Range describes a part of the object, but this request replaces all of it. Use a multipart upload, or \
+                   x-amz-write-offset-bytes to append.";
+    Err(Error::with(ErrorCode::InvalidRequest, message))
 }
 
 #[cfg(test)]

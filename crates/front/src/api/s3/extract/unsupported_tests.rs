@@ -31,8 +31,7 @@ fn other_headers_are_accepted() {
 
 #[test]
 fn a_content_range_must_not_describe_a_part_of_the_object() {
-    let is_whole =
-        |range| is_whole_range(&request("", &[("content-range", range), ("content-length", "3")])).unwrap();
+    let is_whole = |range| refuse_partial_range(&request("", &[("content-length", "3")]), range).is_ok();
     for range in
         ["bytes 0-2/3", "bytes=0-2", "bytes 0-2/*", "bytes */0", "bytes */3", "bytes 0-/3", "bytes 0--1/0"]
     {
@@ -44,7 +43,7 @@ fn a_content_range_must_not_describe_a_part_of_the_object() {
     assert!(!is_whole("bytes 0-2/99999999999999999999"));
     let headers =
         [("content-range", "bytes */9"), ("content-length", "3"), ("x-amz-decoded-content-length", "9")];
-    assert!(!is_whole_range(&request("", &headers)).unwrap());
+    assert!(refuse_unsupported(&request("", &headers), Operation::PutObject).is_err());
 }
 
 #[test]
@@ -63,4 +62,11 @@ fn a_rename_refuses_attributes_that_it_would_not_set() {
         assert_eq!(refusal(name, Operation::RenameObject), Some(ErrorCode::InvalidRequest), "{name}");
         assert_eq!(refusal(name, Operation::PutObject), None, "{name}");
     }
+}
+
+#[test]
+fn a_field_of_a_form_must_not_describe_a_part_of_the_object() {
+    let check = |range| refuse_unsupported_fields(&request("", &[]), [("content-range", range)].into_iter());
+    assert!(check("bytes 0-4/5").is_ok());
+    assert_eq!(check("bytes 5-9/10").unwrap_err().code, ErrorCode::InvalidRequest);
 }

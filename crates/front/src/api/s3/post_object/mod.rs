@@ -95,7 +95,7 @@ pub async fn upload(
         }
     }
     refuse_unsupported(request, Operation::PostObject)?;
-    refuse_unsupported_fields(request, form.names())?;
+    refuse_unsupported_fields(request, form.names().filter_map(|name| Some((name, form.get(name)?))))?;
     let mut attributes = attributes::attributes(&form)?;
     Dialect::of(request, call.is_like_minio()).convert_metadata(&mut attributes.user_metadata, |_| true);
     let input = put::Input {
