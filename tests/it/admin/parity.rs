@@ -106,6 +106,43 @@ fn two_lost_volumes_are_replaced_one_after_the_other() {
     });
 }
 
+/// Renames three of five volumes, and returns their paths.
+#[expect(clippy::disallowed_methods, reason = "disks disappear")]
+fn lose_majority(process: &Process) -> Vec<String> {
+    let mut followers: Vec<String> = Vec::new();
+    wait_for("all replicas", || {
+        let list = Api::new(process).get("/admin/v1/volumes");
+        let volumes = list["volumes"].as_array().unwrap().iter();
+        let following = volumes.filter(|volume| volume["metadata"]["role"] == "follower");
+        followers = following.map(|volume| volume["path"].as_str().unwrap().to_owned()).collect();
+        followers.len() == 4
+    });
+    // The leader stays, so there is no election.
+    followers.truncate(3);
+    followers.iter().for_each(|path| std::fs::rename(path, format!("{path}.away")).unwrap());
+    followers
+}
+
+#[test]
+fn a_server_without_commits_still_makes_the_backups_that_are_due() {
+    let (process, folders) =
+        (Process::start(5, &["--parity", "2"]), [(); 2].map(|()| tempfile::tempdir().unwrap()));
+    let targets = folders.each_ref().map(|folder| argument(folder.path()));
+    assert_eq!(process.s3().put("/bucket", "").status, 200);
+    for target in targets {
+        process.run_ok(&["backup", "create", target, "--every", "1s"]);
+    }
+    process.run_ok(&["job", "pause", "backup"]);
+    // At most one backup is running, so the other target cannot get this object before the commits end.
+    assert_eq!(process.s3().put("/bucket/key", "text").status, 200);
+    lose_majority(&process);
+    wait_for("the end of commits", || process.run(&["status"]).out.contains("metadata accepts no commits"));
+    process.run_ok(&["job", "resume", "backup"]);
+    for target in targets {
+        wait_for("the backup", || process.run_ok(&["backup", "verify", target]).contains("with 1 version"));
+    }
+}
+
 #[test]
 #[expect(clippy::disallowed_methods, reason = "disks disappear and return")]
 fn a_server_that_loses_the_majority_of_its_replicas_says_that_writes_fail() {
@@ -113,17 +150,7 @@ fn a_server_that_loses_the_majority_of_its_replicas_says_that_writes_fail() {
     assert_eq!(process.s3().put("/bucket", "").status, 200);
     let probes =
         || ["", "/write", "/read"].map(|kind| process.admin().get(&format!("/health/ready{kind}")).status);
-    let mut followers = Vec::new();
-    wait_for("all replicas", || {
-        let list = Api::new(&process).get("/admin/v1/volumes");
-        let volumes = list["volumes"].as_array().unwrap().iter();
-        let following = volumes.filter(|volume| volume["metadata"]["role"] == "follower");
-        followers = following.map(|volume| volume["path"].as_str().unwrap().to_owned()).collect();
-        followers.len() == 4
-    });
-    // The leader stays, so there is no election.
-    let lost = &followers[..3];
-    lost.iter().for_each(|path| std::fs::rename(path, format!("{path}.away")).unwrap());
+    let lost = lose_majority(&process);
     wait_for("the health checks", || probes() == [503, 503, 200]);
     assert!(process.run(&["status"]).out.contains("- all writes fail: metadata accepts no commits"));
     wait_for("the refusal", || {

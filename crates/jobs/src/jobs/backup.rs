@@ -9,6 +9,7 @@ use super::worker::Job;
 use super::worker::Sharing;
 use super::worker::Step;
 use super::worker::StepFuture;
+use crate::meta::records::BackupPlan;
 use crate::recovery::Recovery as _;
 use crate::store::Error;
 use crate::store::Store;
@@ -47,7 +48,17 @@ impl BackupJob {
         match first {
             Some((Duration::ZERO, plan)) => {
                 control.begin(Progress::default());
-                self.store.backups().run(plan, &CountingThrottle(control)).await?;
+                let (backups, throttle) = (self.store.backups(), CountingThrottle(control));
+                if let Err(error) = backups.run(plan, &throttle).await {
+                    // A plan that cannot record its result stays the first. The others get their backups all the same.
+                    let is_due = |other: &&BackupPlan| {
+                        other.name != plan.name && other.due_in(now) == Some(Duration::ZERO)
+                    };
+                    for other in plans.iter().filter(is_due) {
+                        let _ = backups.run(other, &throttle).await;
+                    }
+                    return Err(error);
+                }
                 crate::recovery::update_metrics(&self.store).await?;
                 Ok(Step::Busy)
             }

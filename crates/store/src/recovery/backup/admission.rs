@@ -89,6 +89,10 @@ impl Backups<'_> {
         let (fence, newest) = self.check_token(&repository).await?;
         let is_repetition = plan.requested.is_none()
             && plan.every.is_some_and(|every| self.store.now().distance(newest.interval()) < every);
+        // Without commits, the plan cannot record a backup and stays due. One backup for each request or interval is enough.
+        if is_repetition || plan.requested.is_some_and(|requested| requested <= newest.summary.time) {
+            self.store.health().check_majority()?;
+        }
         // The last backup can be on another disk that began as a copy of this one.
         let is_elsewhere = plan.last.as_ref().is_some_and(|last| last.id != newest.summary.id);
         let accepted = if is_elsewhere { fence.token } else { newest.origin.token };

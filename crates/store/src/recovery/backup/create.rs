@@ -53,7 +53,6 @@ impl Backups<'_> {
     /// Makes a backup with this origin. Parts that cannot be read are left out, and the manifest names them.
     pub(super) async fn create<P: Throttle>(
         self,
-
         repository: &Repository,
         origin: BackupOrigin,
         throttle: &P,

@@ -28,14 +28,17 @@ impl Backups<'_> {
         Ok(row.map(|row| row.record).unwrap_or_default())
     }
 
-    /// Records the span of a repository, if this site deletes in an archive.
+    /// Records the span of a repository, if this site deletes in an archive. A backup must not fail because commits have stopped.
     async fn set_span(
         self,
         repository: &Repository,
         oldest: Timestamp,
         newest: Timestamp,
     ) -> Result<(), Error> {
-        match self.store.archive_queue().is_configured() && self.store.role().current().await?.is_primary() {
+        match self.store.archive_queue().is_configured()
+            && self.store.health().check_majority().is_ok()
+            && self.store.role().current().await?.is_primary()
+        {
             true => self.put_span(repository, oldest, newest).await,
             false => Ok(()),
         }
