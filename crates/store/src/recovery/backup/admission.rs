@@ -31,13 +31,13 @@ const CHECK_TIME_MAX: Duration = Duration::from_secs(5);
 
 impl Backups<'_> {
     /// Opens or creates the repository that an operator has named, and makes this deployment its writer. `is_known` says that
-    /// the server has a plan for the target. Also returns whether its newest backup is from another branch of history.
+    /// the server has a plan for the target.
     pub(super) async fn claim_target(
         self,
         target: &BackupTarget,
         is_known: bool,
         takes_over: bool,
-    ) -> Result<(Repository, bool), RecoveryError> {
+    ) -> Result<Repository, RecoveryError> {
         self.check_outside(target).await?;
         let machine = self.store.machine();
         let repository = match Repository::open(target, &machine).await {
@@ -51,17 +51,28 @@ impl Backups<'_> {
             opened => opened?,
         };
         repository.claim(&self.deployment().await?, takes_over).await?;
-        let mut begins_branch = false;
         if takes_over {
-            let seen = repository.newest_sound_manifest().await?.origin.token;
-            let fence = Fence::of(self.store, &repository.salt).await?;
-            begins_branch = !fence.token.includes(seen);
-            if begins_branch {
-                fence.replace(self.store, seen).await?;
-            }
-            self.store.holds().lift(|cause| *cause == HoldCause::Outdated(target.location.clone())).await?;
+            self.take_over(target, &repository).await?;
         }
-        Ok((repository, begins_branch))
+        Ok(repository)
+    }
+
+    /// Adopts the fencing token of the newest backup in a repository, if that is from another branch of history.
+    async fn take_over(self, target: &BackupTarget, repository: &Repository) -> Result<(), RecoveryError> {
+        let (name, seen) = (&target.location, repository.newest_sound_manifest().await?.origin.token);
+        let fence = Fence::of(self.store, &repository.salt).await?;
+        if !fence.token.includes(seen) {
+            // The plan comes first: once the tokens agree, a repeated command cannot tell that the branches differ.
+            let (target, created) = (self.seal(target)?, self.store.clock.now());
+            let new = BackupPlan { name: name.clone(), target, created, ..BackupPlan::default() };
+            self.change(name, |old| {
+                Some(BackupPlan { begins_branch: true, ..old.unwrap_or_else(|| new.clone()) })
+            })
+            .await?;
+            fence.replace(self.store, seen).await?;
+        }
+        self.store.holds().lift(|cause| *cause == HoldCause::Outdated(name.clone())).await?;
+        Ok(())
     }
 
     /// Opens the repository of a plan for its next backup, and commits the fencing token of that.

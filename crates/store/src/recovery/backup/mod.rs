@@ -87,7 +87,7 @@ impl Backups<'_> {
                 "there are {PLANS_MAX} targets already; remove one with `holdall backup forget`"
             ));
         }
-        let (repository, begins_branch) = self.claim_target(target, is_known, options.takes_over).await?;
+        let repository = self.claim_target(target, is_known, options.takes_over).await?;
         let (sealed, now) = (self.seal(target)?, self.store.clock.now());
         let change = |old: Option<BackupPlan>| {
             let old = old.unwrap_or_else(|| BackupPlan { created: now, ..BackupPlan::default() });
@@ -100,7 +100,6 @@ impl Backups<'_> {
                 reads_back: options.reads_back,
                 requested: Some(now),
                 repository: repository.salt.clone(),
-                begins_branch: begins_branch || old.begins_branch,
                 locks: old.locks.filter(|_| old.repository == repository.salt),
                 failure: None,
                 ..old
