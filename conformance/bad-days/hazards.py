@@ -216,6 +216,7 @@ def archived(_: None) -> None:
         def delete_version(place: Place, key: str) -> None:
             ask(place.client(), "DELETE", key, {"versionId": ask(place.client(), "HEAD", key)[0]["x-amz-version-id"]})
 
+        first.type("holdall backup forget $BACKUP")
         delete_version(first, "/photos/cold")
         delete_version(first, "/photos/later")
         until("the deletion of the object that no backup has", lambda: minio.client().list("cold") == files)
@@ -233,7 +234,7 @@ def archived(_: None) -> None:
         until("the third move", lambda: not part_files(trial))
         delete_version(trial, "/photos/later")
         until("only the content of the backup", lambda: minio.client().list("cold") == files)
-        trial.type(f"holdall backup forget {first.variables['BACKUP']}")
+        trial.type(f"holdall backup forget {first.variables['BACKUP']} --release-archive")
         until("the deletion", lambda: not minio.client().list("cold"))
 
 

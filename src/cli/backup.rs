@@ -11,6 +11,7 @@ use clap::Subcommand;
 use zeroize::Zeroizing;
 
 use super::input_output::confirm;
+use super::input_output::force_query;
 use super::input_output::read_file;
 use super::input_output::show_progress;
 use super::remote::AdminClient;
@@ -144,11 +145,14 @@ enum BackupCommand {
         #[arg(long)]
         yes: bool,
     },
-    /// Stop the schedule of a target, and let the server forget its keys. The backups stay, but the archive no longer keeps deleted content for them
+    /// Stop the schedule of a target, and let the server forget its keys. The backups stay, with their content in the archive
     #[command(after_help = "Examples:\n  holdall backup forget /mnt/backup")]
     Forget {
         /// Folder or URL
         target: String,
+        /// Let the archive delete the content that only these backups need. They cannot restore those objects afterwards
+        #[arg(long)]
+        release_archive: bool,
     },
 }
 
@@ -277,8 +281,9 @@ pub(super) fn run(args: &BackupArgs) -> anyhow::Result<()> {
         }
         BackupCommand::Restore(restore) => restore_all(&args.target(&restore.target)?, &args.remote, restore),
         BackupCommand::Delete { target, id, yes } => delete(&args.target(target)?, &args.remote, id, *yes),
-        BackupCommand::Forget { target } => {
-            remote()?.delete(&format!("/admin/v1/backups/{}", BackupPlan::id_of(&location(target)?)), "")?;
+        BackupCommand::Forget { target, release_archive } => {
+            let path = format!("/admin/v1/backups/{}", BackupPlan::id_of(&location(target)?));
+            remote()?.delete(&path, force_query(*release_archive))?;
             args.remote
                 .print(&serde_json::json!({}), format!("The server makes no more backups to {target}."))
         }
@@ -443,6 +448,7 @@ fn verify(
             human::size(read)
         ));
     }
+    archive_note(&backup).iter().for_each(|note| text.push(format_args!("{note} It was not read.")));
     options.print(&serde_json::json!({ "backup": backup, "findings": findings }), text)?;
     let advice = if removes {
         "Make a new backup now"

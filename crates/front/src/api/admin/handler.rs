@@ -258,6 +258,7 @@ impl<'a> AdminRequest<'a> {
                 | Operation::ListTrashEntries
                 | Operation::EmptyTrash
                 | Operation::PromoteSite
+                | Operation::DeleteBackupPlan
         );
         if !takes_query && !self.query.is_empty() {
             return Err(AdminError::invalid("this request has no query parameters"));

@@ -108,11 +108,14 @@ impl Backups<'_> {
         self.change(name, change).await?.ok_or_else(|| RecoveryError::Unknown(name.clone()))
     }
 
-    /// Deletes a plan. The backups stay.
-    pub async fn forget(self, id: &str) -> Result<(), RecoveryError> {
+    /// Deletes a plan. The backups stay, and so does their archived content unless `releases_archive`.
+    pub async fn forget(self, id: &str, releases_archive: bool) -> Result<(), RecoveryError> {
         let row = recovery::backup_plan(id);
         let plan = self.store.metadata.get::<BackupPlan>(&row).await?;
-        match (plan, self.forget_spans(id).await?) {
+        if let Some(plan) = plan.as_ref().filter(|_| !releases_archive) {
+            self.complete_span(&plan.record).await?;
+        }
+        match (plan, releases_archive && self.forget_spans(id).await?) {
             (Some(plan), _) => Ok(self.change(&plan.record.name, |_| None).await.map(drop)?),
             (None, true) => Ok(()),
             (None, false) => {

@@ -35,10 +35,7 @@ impl Backups<'_> {
         oldest: Timestamp,
         newest: Timestamp,
     ) -> Result<(), Error> {
-        match self.store.archive_queue().is_configured()
-            && self.store.health().check_majority().is_ok()
-            && self.store.role().current().await?.is_primary()
-        {
+        match self.store.health().check_majority().is_ok() && self.deletes_in_archive().await? {
             true => self.put_span(repository, oldest, newest).await,
             false => Ok(()),
         }
@@ -52,6 +49,23 @@ impl Backups<'_> {
     ) -> Result<(), Error> {
         let span = BackupSpan { target: repository.location.clone(), oldest, newest };
         self.store.put_row(SystemRow::BackupSpan.key(&repository.salt), &span).await
+    }
+
+    /// Gives a span to the backups that only their plan protects: those of an earlier format, or of this site as a standby.
+    pub(super) async fn complete_span(self, plan: &BackupPlan) -> Result<(), Error> {
+        let Some(newest) = plan.last.as_ref().map(|last| last.time) else { return Ok(()) };
+        let spans = self.store.archive_queue().backup_spans().await?;
+        let is_recorded =
+            spans.iter().any(|(_, span)| span.record.target == plan.name && span.record.newest >= newest);
+        if is_recorded || !self.deletes_in_archive().await? {
+            return Ok(());
+        }
+        let span = BackupSpan { target: plan.name.clone(), oldest: Timestamp::default(), newest };
+        self.store.put_row(SystemRow::BackupSpan.key(BackupPlan::id_of(&plan.name)), &span).await
+    }
+
+    async fn deletes_in_archive(self) -> Result<bool, Error> {
+        Ok(self.store.archive_queue().is_configured() && self.store.role().current().await?.is_primary())
     }
 
     /// Deletes the spans of the target with this id. Returns whether it had any.

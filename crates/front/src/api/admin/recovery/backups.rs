@@ -27,7 +27,7 @@ impl RecoveryRequest<'_> {
         match self.request.operation {
             Operation::StartBackup => self.start_backup().await,
             Operation::DeleteBackupPlan => {
-                backups.forget(self.request.parameter).await?;
+                backups.forget(self.request.parameter, self.request.force()?).await?;
                 Ok(HttpResponse::NoContent().finish())
             }
             _ => Ok(json(
