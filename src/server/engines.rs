@@ -91,6 +91,7 @@ pub(super) fn announce(
         reclaim_delay_seconds: config.storage.engines.reclaim_delay.as_secs(),
         parts: parts_url(config).to_owned(),
         databases: BTreeMap::new(),
+        failed_jobs: BTreeMap::new(),
         settings: shared_settings(config, root, store),
     };
     let mut job = HeartbeatJob::new(Arc::clone(store), description);

@@ -75,6 +75,8 @@ struct Shared {
     since: (Instant, Progress),
     last_finished: Option<Timestamp>,
     last_error: Option<String>,
+    /// Reason why a part of the work cannot be done, while the steps go on with the rest.
+    obstacle: Option<String>,
     /// The rate limit is used up until this time.
     used_until: Instant,
 }
@@ -99,6 +101,7 @@ impl JobControl {
             since: (now, Progress::default()),
             last_finished: None,
             last_error: None,
+            obstacle: None,
             used_until: now,
         };
         Self { name, yields, traffic, clock, shared: Mutex::new(shared), changes: watch::channel(()).0 }
@@ -122,6 +125,11 @@ impl JobControl {
         self.shared.lock().is_held = is_held;
     }
 
+    /// Shows the job as failed, whatever its steps return, until it is called with `None`.
+    pub(super) fn set_obstacle(&self, obstacle: Option<String>) {
+        self.shared.lock().obstacle = obstacle;
+    }
+
     pub(super) fn is_held(&self) -> bool {
         self.shared.lock().is_held
     }
@@ -130,7 +138,11 @@ impl JobControl {
     pub fn status(&self) -> JobStatus {
         let shared = self.shared.lock();
         let Progress { done_bytes, total_bytes, done_items, total_items } = shared.progress;
-        let state = if shared.is_paused() || shared.is_held { State::Paused } else { shared.state };
+        let state = match shared.state {
+            _ if shared.is_paused() || shared.is_held => State::Paused,
+            _ if shared.obstacle.is_some() => State::Failed,
+            state => state,
+        };
         JobStatus {
             name: self.name,
             state,
@@ -142,7 +154,7 @@ impl JobControl {
             started: shared.started,
             eta_seconds: (state == State::Running).then(|| shared.eta_seconds()).flatten(),
             last_finished: shared.last_finished,
-            last_error: shared.last_error.clone(),
+            last_error: shared.last_error.clone().or_else(|| shared.obstacle.clone()),
         }
     }
 

@@ -27,6 +27,9 @@ const BATCH: usize = 512;
 /// Time for which a repeated completion, abort or rename gets the same reply. Clients retry for less time.
 const KEEP_ENDED: Duration = Duration::from_secs(24 * 3600);
 
+/// Error code of a listing in a bucket without an index. Its operator has chosen to do without the search for orphans.
+const NO_INDEX: &str = "MethodNotAllowed";
+
 /// Position in a pass.
 enum Cursor {
     PartFiles(usize, Option<BlobId>),
@@ -44,6 +47,8 @@ pub struct OrphanSweepJob {
     settings: LiveSetting<SweepSettings>,
     cursor: Cursor,
     listing: Option<PartListing>,
+    /// `true` if the last listing of the part store has failed.
+    is_unlisted: bool,
     removed: usize,
 }
 
@@ -78,6 +83,7 @@ impl OrphanSweepJob {
             settings: settings.into(),
             cursor: Cursor::PartFiles(0, None),
             listing: None,
+            is_unlisted: false,
             removed: 0,
         }
     }
@@ -139,12 +145,16 @@ impl OrphanSweepJob {
 
     async fn sweep_part_store(&mut self, control: &JobControl) -> Result<Cursor, Error> {
         let Some(listing) = &mut self.listing else { return Ok(Cursor::OpenUploads(None)) };
+        let page = listing.next().await;
+        let error = page.as_ref().err().map(ToString::to_string).filter(|error| !error.contains(NO_INDEX));
+        let obstacle = error.map(|error| format!("the part store cannot be searched for orphans: {error}"));
         // A part store that cannot be listed must not block the other steps.
-        let page = listing.next().await.unwrap_or_else(|error| {
-            tracing::warn!(%error, "the part store could not be searched for orphans; the next pass will retry");
-            None
-        });
-        let Some(names) = page else {
+        let Ok(Some(names)) = page else {
+            if let Some(obstacle) = obstacle.as_ref().filter(|_| !self.is_unlisted) {
+                tracing::warn!("{obstacle}");
+            }
+            self.is_unlisted = obstacle.is_some();
+            control.set_obstacle(obstacle);
             self.listing = None;
             return Ok(Cursor::OpenUploads(None));
         };
@@ -188,7 +198,8 @@ impl Job for OrphanSweepJob {
     }
 
     fn pause(&self) -> Duration {
-        self.settings.get().pause
+        let pause = self.settings.get().pause;
+        if self.is_unlisted { pause.min(self.pause_after_error()) } else { pause }
     }
 
     fn reset(&mut self) {
@@ -199,3 +210,7 @@ impl Job for OrphanSweepJob {
         Box::pin(self.advance(control))
     }
 }
+
+#[cfg(test)]
+#[path = "sweep_tests.rs"]
+mod tests;

@@ -231,7 +231,7 @@ async fn run(
         // While the database of a shared job is away, a request must wait as well.
         let must_rest = !is_running && outcome.is_err();
         let rest = control.finish_step(outcome, pause);
-        state_writer.update_metrics(&control);
+        state_writer.report(&control, is_running);
         if is_running {
             state_writer.save(job.as_ref(), &control, rest > Duration::ZERO).await;
         }
@@ -248,7 +248,7 @@ async fn run(
                     break;
                 },
                 _ = changes.changed() => {
-                    state_writer.update_metrics(&control);
+                    state_writer.report(&control, is_running);
                     if !is_running {
                         // The next round passes the command on.
                         break;
@@ -311,6 +311,7 @@ async fn run_shared(
 ) -> Result<Step, Error> {
     match lease.hold().await? {
         LeaseOutcome::Taken => {
+            control.set_obstacle(None);
             control.set_held(state_writer.store.holds().is_held(job.name()).await?);
             state_writer.exchange(control, false, None).await?;
             return Ok(Step::Idle);
@@ -422,10 +423,13 @@ impl JobStateWriter {
                 || !matches!(self.store.job_state().has_request(name).await, Ok(true)))
     }
 
-    /// Updates the metrics of the job.
-    fn update_metrics(&self, control: &JobControl) {
-        let states = [State::Idle, State::Running, State::Paused, State::Failed].map(State::name);
-        self.store.metrics().job_state(control.name(), control.status().state.name(), &states);
+    /// Reports the state of the job to the metrics, and to the other servers if this one runs it for them.
+    fn report(&self, control: &JobControl, is_running: bool) {
+        let (status, states) =
+            (control.status(), [State::Idle, State::Running, State::Paused, State::Failed]);
+        self.store.metrics().job_state(control.name(), status.state.name(), &states.map(State::name));
+        let concerns_all = self.is_shared && is_running && status.state == State::Failed;
+        self.store.engines().note_job(control.name(), status.last_error.filter(|_| concerns_all));
     }
 
     /// Saves the state if it has changed: settings at once, the cursor when the job sleeps and every

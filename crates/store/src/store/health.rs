@@ -32,6 +32,8 @@ pub struct EngineHealth {
     /// `true` until a scrub has read all parts after a restore or a move.
     pub is_unverified: bool,
     pub servers: Vec<KnownServer>,
+    /// The failures of the jobs that other servers run for the deployment.
+    pub failed_jobs: Vec<String>,
     /// The first parts that are missing or damaged.
     pub damaged: Vec<DamagedPart>,
 }
@@ -48,8 +50,12 @@ fn problems_of(DatabaseSummary { name, state, .. }: &DatabaseSummary) -> impl It
 fn dangers_of(database: &DatabaseState) -> impl Iterator<Item = String> {
     let unsafe_setting = |setting| format!("the database has {setting}, so it can lose acknowledged writes");
     let doubts = database.doubts.iter().map(|doubt| format!("{doubt}; no part is deleted until then"));
+    let unmarked = database.mark_failure.iter().filter(|_| database.serves_writes()).map(|why| {
+        format!("the part store cannot record the state of the database, so an old copy of it would not be refused: {why}")
+    });
     write_failure_of(database)
         .into_iter()
+        .chain(unmarked)
         .chain(doubts)
         .chain(database.unsafe_settings.iter().map(unsafe_setting))
 }
@@ -82,6 +88,7 @@ impl EngineHealth {
         problems.extend(self.setup_mistakes.clone());
         problems.extend(self.is_unverified.then(|| UNVERIFIED.to_owned()));
         problems.extend(differing_settings(&self.servers));
+        problems.extend(self.failed_jobs.clone());
         problems.extend(unusable_databases(&self.servers).filter(|_| self.is_readable()));
         problems.extend(self.damaged.iter().map(ToString::to_string));
         problems
@@ -218,6 +225,7 @@ impl StoreHealth<'_> {
         let is_unverified = state.failure.is_none()
             && state.verify_from.is_some_and(|from| scrubbed.is_none_or(|began| began < from));
         Some(EngineHealth {
+            failed_jobs: self.store.engines().failed_jobs_of_others(&servers),
             is_unverified,
             is_trial,
             database: state,

@@ -50,6 +50,9 @@ pub struct ServerDescription {
     /// The further databases by name, with `true` for those that it can use.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub databases: BTreeMap<String, bool>,
+    /// The errors of the failing jobs that it runs for the deployment, by their names.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub failed_jobs: BTreeMap<String, String>,
 }
 
 /// A server that has a row.
@@ -172,13 +175,38 @@ impl SharedEngineCalls<'_> {
         });
         let delays = running(&servers).map(|server| server.reclaim_delay_seconds);
         shared_mode.set_delay_of_others(Duration::from_secs(delays.max().unwrap_or(0)));
-        let position = serde_json::to_vec(description)
+        let failed_jobs = shared_mode.failed_jobs.lock().clone();
+        let description = ServerDescription { failed_jobs, ..description.clone() };
+        let position = serde_json::to_vec(&description)
             .map_err(|error| Error::internal("announce", error.to_string()))?;
         transaction.put(server_key(&id), &Cursor { position });
         self.store.try_commit(transaction).await?;
-        let description = Some(description.clone());
+        let description = Some(description);
         servers.push(KnownServer { id, description, last_seen: self.store.shared_time(), is_running: true });
         Ok(servers)
+    }
+
+    /// Records the failure of a job that this server runs for the deployment, or its end. The next heartbeat tells the others.
+    pub fn note_job(self, name: &str, failure: Option<String>) {
+        let Some(shared_mode) = &self.store.shared_mode else { return };
+        let mut failed = shared_mode.failed_jobs.lock();
+        match failure {
+            Some(failure) => failed.insert(name.to_owned(), failure),
+            None => failed.remove(name),
+        };
+    }
+
+    /// Returns a sentence for each job that fails on another one of these servers.
+    pub(super) fn failed_jobs_of_others(self, servers: &[KnownServer]) -> Vec<String> {
+        let own = self.store.shared_mode.as_ref().map(|shared_mode| hex::encode(shared_mode.server));
+        let others = servers.iter().filter(|server| server.is_running && Some(&server.id) != own.as_ref());
+        let sentences = others.filter_map(|server| server.description.as_ref()).flat_map(|server| {
+            let failed = server.failed_jobs.iter();
+            failed.map(|(job, why)| {
+                format!("the job {job} failed on the server {} and will retry: {why}", server.name)
+            })
+        });
+        sentences.collect()
     }
 
     /// Gives back what this server has in the shared engines, and marks its last changes. Called when the server stops.

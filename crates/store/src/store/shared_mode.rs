@@ -12,6 +12,7 @@
 //! - A reclaim row waits for the delay. Uploads and downloads that take longer write the row again, which postpones it.
 //! - No part is deleted unless the database has just been found to belong to the part store.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -54,6 +55,8 @@ pub(super) struct SharedMode {
     delay_of_others: AtomicU64,
     /// The ids of each database, by its number. The reclaim row of an upload is in the database of its bucket.
     reserved: Vec<Mutex<ReservedIds>>,
+    /// The errors of the failing jobs whose lease this server has, by their names.
+    pub(super) failed_jobs: parking_lot::Mutex<BTreeMap<String, String>>,
 }
 
 /// Ids for the next uploads. Each commit reserves twice as many as the one before, so a quiet server has few unused ones.
@@ -98,7 +101,13 @@ impl Reservation {
 impl SharedMode {
     pub(super) fn new(server: [u8; 16], reclaim_delay: Duration) -> Self {
         let reserved = (0..=u8::MAX).map(|_| Mutex::default()).collect();
-        Self { server, reclaim_delay, delay_of_others: AtomicU64::new(0), reserved }
+        Self {
+            server,
+            reclaim_delay,
+            delay_of_others: AtomicU64::new(0),
+            reserved,
+            failed_jobs: parking_lot::Mutex::default(),
+        }
     }
 
     /// Keeps parts at least this long. Another server relies on its delay for its uploads and downloads, or a backup does.

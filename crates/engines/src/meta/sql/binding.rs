@@ -93,6 +93,8 @@ pub(super) struct EngineBinding {
     confirmed: AsyncMutex<Option<Instant>>,
     /// The last two times at which the part store had lost a mark.
     losses: Mutex<[Option<Instant>; 2]>,
+    /// Number of the last mark that could not be written, and the reason.
+    unwritten: Mutex<Option<(u64, String)>>,
 }
 
 /// Both marks, and the database that has one of them.
@@ -159,12 +161,19 @@ impl EngineBinding {
             permit: AsyncMutex::default(),
             confirmed: AsyncMutex::default(),
             losses: Mutex::default(),
+            unwritten: Mutex::default(),
         }
     }
 
     /// Returns whether the part store keeps losing marks, as it does if servers use different ones.
     pub(super) fn is_losing_marks(&self) -> bool {
         self.losses.lock()[0].is_some_and(|earlier| timer::since(earlier) < DOUBT_FOR)
+    }
+
+    /// Returns why a mark could not be written, until the part store has that one or a later one.
+    pub(super) fn write_failure(&self) -> Option<String> {
+        let (sequence, reason) = self.unwritten.lock().clone()?;
+        (self.seen.lock().sequence < sequence).then_some(reason)
     }
 
     fn note_loss(&self) {
@@ -335,7 +344,9 @@ impl Engine {
             own.verify_from = self.freshness.newest();
         }
         let next = own.next(&marks.stored, &marks.instance, &self.hosts(), binding.store.url());
-        let is_written = self.write_mark(binding.store.as_ref(), &next, (&marks.own, marks.revision)).await?;
+        let written = self.write_mark(binding.store.as_ref(), &next, (&marks.own, marks.revision)).await;
+        let is_written = written
+            .inspect_err(|error| *binding.unwritten.lock() = Some((next.sequence, error.to_string())))?;
         if is_written {
             (*binding.own.lock(), *binding.seen.lock()) = (next.clone(), next);
             is_lost.then(|| binding.note_loss());
@@ -409,6 +420,10 @@ impl Engine {
             let _ = timeout(TICK, binding.wake.notified()).await;
             if let Err(error) = self.mark_changes(binding, MARK_INTERVAL).await {
                 tracing::debug!(%error, "the next mark could not be written");
+            }
+            if binding.write_failure().is_some() {
+                // Another server may have written the mark. After an error, the failure stands.
+                let _ = self.compare(binding).await;
             }
         }
     }

@@ -63,6 +63,8 @@ pub struct DatabaseState {
     pub commits_wait: bool,
     /// Reason why a recent commit has failed, such as a full disk. Others are still tried, because some need no room.
     pub write_failure: Option<String>,
+    /// Reason why the part store lacks the newest mark.
+    pub mark_failure: Option<String>,
     /// Reasons why no part is deleted until an operator acts.
     pub doubts: Vec<String>,
     /// Settings with which a crash loses acknowledged writes.
@@ -309,6 +311,7 @@ impl SqlMetadataStore {
             failure: engine.health.failure(),
             commits_wait: engine.health.is_refusing(),
             write_failure: engine.health.write_failure(),
+            mark_failure: binding.and_then(|binding| binding.write_failure()),
             doubts,
             verify_from: binding
                 .map(|binding| binding.own.lock().verify_from)

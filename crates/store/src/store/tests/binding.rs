@@ -346,6 +346,29 @@ fn a_server_starts_on_a_read_only_database_and_serves_reads() {
 
 #[test]
 #[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn the_status_names_a_mark_that_the_part_store_refuses() {
+    let (database, parts) = (TestDatabase::create("unmarked"), Arc::<ObservedStore>::default());
+    database.run(async {
+        let server = start(&database, &parts).await.unwrap();
+        let bucket = bucket(&server).await;
+        let is_named = async || {
+            let problems = server.health().engine_health().await.unwrap().problems();
+            problems.iter().any(|problem| problem.contains("cannot record the state"))
+        };
+        assert!(!is_named().await);
+        parts.is_full.store(true, Ordering::Relaxed);
+        put(&server, &bucket, "key", 1).await;
+        for is_full in [true, false] {
+            parts.is_full.store(is_full, Ordering::Relaxed);
+            while is_named().await != is_full {
+                timer::sleep(Duration::from_millis(100)).await;
+            }
+        }
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_mark_that_only_reached_the_database_stops_neither_a_start_nor_deletions() {
     let (database, parts) = (TestDatabase::create("pending"), Arc::<ObservedStore>::default());
     database.run(async {
