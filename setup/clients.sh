@@ -194,7 +194,7 @@ need() { # need SUITE: what the suite of this name calls
     temporary) python_clients; venv temporary conformance/temporary/requirements.txt; node_packages sdk-js conformance/sdk-js
         [ -n "${CONFORMANCE_QUICK:-}" ] || { moto_server; minio_server; } ;;
     start) python_clients; minio_client; minio_server ;;
-    directories) python_clients; minio_client; minio_server ;;
+    directories | guides) python_clients; minio_client; minio_server ;;
     restic) python_clients; restic_client ;;
     backups) python_clients; restic_client; backup_programs ;;
     console) node_packages console conformance/console; browser; [ -n "${CONFORMANCE_QUICK:-}" ] || { second_browser; mail_server; } ;;
@@ -217,7 +217,7 @@ mkdir -p "$cache"
 exec 9>"$cache/lock"
 flock 9
 export PATH=$cache/go/bin:$cache/toolchain/bin:$PATH
-[ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console bad-days webdav start temporary permissions directories restic backups terraform sdk-js sdk-go sdk-java sdk-rust spark
+[ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console bad-days webdav start temporary permissions directories guides restic backups terraform sdk-js sdk-go sdk-java sdk-rust spark
 for suite in "$@"; do
     need "$suite"
 done

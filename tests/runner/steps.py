@@ -126,6 +126,7 @@ STEPS = [
     clients("webdav-more", EXTRA, "CONFORMANCE_JOBS=1", "webdav/sync webdav/shared"),
     clients("import", EXTRA),
     clients("backups", EXTRA, packages=("gpg:gnupg",)),
+    clients("guides", EXTRA, packages=("curl:curl", "wget:wget")),
     clients("sdk-js", EXTRA),
     clients("permissions", EXTRA),
     clients("directories", EXTRA, "CONFORMANCE_JOBS=1", "directories/slapd directories/samba"),
