@@ -53,6 +53,13 @@ impl EchoServer {
         self.requests.load(Ordering::SeqCst)
     }
 
+    /// Waits until this number of requests has reached the handler.
+    pub fn await_requests(&self, count: usize) {
+        while self.requests() < count {
+            std::thread::sleep(Duration::from_millis(10));
+        }
+    }
+
     /// Returns whether any thread still uses the application.
     pub fn is_in_use(&self) -> bool {
         Arc::strong_count(&self.requests) > 1

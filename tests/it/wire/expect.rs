@@ -43,8 +43,7 @@ fn continue_is_not_sent_before_the_handler_reads() {
     let echo_server = EchoServer::start();
     let mut raw = RawConnection::connect(echo_server.address);
     raw.send("PUT /sleep/600 HTTP/1.1\r\nhost: h\r\nexpect: 100-continue\r\ncontent-length: 5\r\n\r\n");
-    raw.stays_silent(SHORT_WAIT);
-    assert_eq!(raw.reply().status, 200);
+    assert_eq!(raw.reply().status, 200, "the first reply is not 100");
 }
 
 #[test]

@@ -200,16 +200,19 @@ fn head_errors_have_no_body() {
 
 #[test]
 fn a_stop_waits_for_running_uploads() {
-    let mut server = Server::start();
+    let mut server = Server::with(1, |config| config.listen.workers = 1);
     let client = server.client_with_bucket("stopping");
     let body = vec![b'x'; 200_000];
-    let head = client.request("PUT", "/stopping/key").body(body.clone()).head();
+    let head =
+        client.request("PUT", "/stopping/key").header("expect", "100-continue").body(body.clone()).head();
     let mut raw = RawConnection::connect(server.address());
     raw.send(head);
+    assert_eq!(raw.reply().status, 100);
     raw.send(&body[..100_000]);
-    std::thread::sleep(SHORT_WAIT);
+    let mut idle = RawConnection::connect(server.address());
+    assert_eq!(client.request("HEAD", "/stopping").send_on(&mut idle).status, 200);
     let sender = std::thread::spawn(move || {
-        std::thread::sleep(SHORT_WAIT);
+        assert!(idle.closes(Duration::from_secs(60)), "the stop reaches the worker");
         raw.send(&body[100_000..]);
         raw.reply()
     });

@@ -23,7 +23,7 @@ fn running_requests_finish_and_idle_connections_close() {
     running.send("GET /sleep/1200 HTTP/1.1\r\nhost: h\r\n\r\n");
     let mut sending = RawConnection::connect(address);
     sending.send("PUT /a HTTP/1.1\r\nhost: h\r\ncontent-length: 10\r\n\r\nabcde");
-    std::thread::sleep(Duration::from_millis(200));
+    echo_server.await_requests(3);
 
     let begun = Instant::now();
     let stopping = std::thread::spawn(move || {
@@ -49,7 +49,7 @@ fn requests_are_aborted_after_the_shutdown_grace() {
         EchoServer::with(Limits { shutdown_grace: Duration::from_secs(1), ..Limits::default() });
     let mut running = RawConnection::connect(echo_server.address);
     running.send("GET /sleep/60000 HTTP/1.1\r\nhost: h\r\n\r\n");
-    std::thread::sleep(Duration::from_millis(200));
+    echo_server.await_requests(1);
     let begun = Instant::now();
     echo_server.stop();
     assert!(!echo_server.is_in_use(), "a worker still uses the application");

@@ -80,6 +80,15 @@ async fn until(condition: impl Fn() -> bool) {
     }
 }
 
+/// The same, with the heartbeats without which the tasks of a job stop after some seconds.
+async fn serve_until(job: &EventDeliveryJob, condition: impl Fn() -> bool) {
+    until(|| {
+        job.tasks.beat();
+        condition()
+    })
+    .await;
+}
+
 /// Runs a test with a store whose bucket `bucket` has two targets. The test gets them, and the job that serves them.
 fn with_targets(test: impl AsyncFnOnce(Fixture, [Rc<Target>; 2], EventDeliveryJob)) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
@@ -124,7 +133,7 @@ fn each_target_gets_every_event_in_the_order_of_its_object() {
         put(&fixture, &many.iter().map(String::as_str).collect::<Vec<_>>()).await;
         job.step(&control).await.unwrap();
         for target in &targets {
-            until(|| target.got.borrow().len() >= 40).await;
+            serve_until(&job, || target.got.borrow().len() >= 40).await;
             let got = target.got.borrow();
             let ids: BTreeSet<&String> = got.iter().map(|message| &message.id).collect();
             assert_eq!(ids.len(), 40);
@@ -140,7 +149,7 @@ fn each_target_gets_every_event_in_the_order_of_its_object() {
         let is_done = |status: &EventTargetStatus| {
             status.delivery.delivered == 40 && status.delivery.last_error.is_none()
         };
-        until(|| job.targets.statuses().iter().all(is_done)).await;
+        serve_until(&job, || job.targets.statuses().iter().all(is_done)).await;
     });
 }
 
@@ -151,12 +160,12 @@ fn a_target_that_is_away_delays_no_other_and_gets_its_events_later() {
         one.is_away.replace(true);
         put(&fixture, &["a", "b"]).await;
         job.step(&control).await.unwrap();
-        until(|| keys(&two) == ["bucket/a", "bucket/b"]).await;
-        until(|| job.targets.statuses()[0].delivery.last_error.as_deref() == Some("away")).await;
+        serve_until(&job, || keys(&two) == ["bucket/a", "bucket/b"]).await;
+        serve_until(&job, || job.targets.statuses()[0].delivery.last_error.as_deref() == Some("away")).await;
         assert_eq!(keys(&one), [""; 0]);
         one.is_away.replace(false);
-        until(|| keys(&one).len() == 2).await;
-        until(|| job.targets.statuses()[0].delivery.last_error.is_none()).await;
+        serve_until(&job, || keys(&one).len() == 2).await;
+        serve_until(&job, || job.targets.statuses()[0].delivery.last_error.is_none()).await;
     });
 }
 
@@ -167,10 +176,10 @@ fn a_refused_event_holds_up_only_those_of_its_object() {
         one.refuses.borrow_mut().insert("bucket/bad".to_owned());
         put(&fixture, &["a", "bad", "b", "bad", "c", "d", "e"]).await;
         job.step(&control).await.unwrap();
-        until(|| keys(&one).len() == 5).await;
+        serve_until(&job, || keys(&one).len() == 5).await;
         assert!(!keys(&one).contains(&"bucket/bad".to_owned()));
         one.refuses.borrow_mut().clear();
-        until(|| keys(&one).len() == 7).await;
+        serve_until(&job, || keys(&one).len() == 7).await;
         assert_eq!(keys(&one)[5..], ["bucket/bad", "bucket/bad"]);
     });
 }
@@ -183,10 +192,10 @@ fn a_refused_event_is_not_forgotten_if_its_wait_ends_while_others_are_sent() {
         one.slow.replace(Some("bucket/slow".to_owned()));
         put(&fixture, &["bad"]).await;
         job.step(&control).await.unwrap();
-        until(|| job.targets.statuses()[0].delivery.last_error.is_some()).await;
+        serve_until(&job, || job.targets.statuses()[0].delivery.last_error.is_some()).await;
         one.refuses.borrow_mut().clear();
         put(&fixture, &["slow"]).await;
-        until(|| keys(&one).len() == 2).await;
+        serve_until(&job, || keys(&one).len() == 2).await;
         assert_eq!(BTreeSet::from_iter(keys(&one)), ["bucket/bad", "bucket/slow"].map(str::to_owned).into());
     });
 }
@@ -221,11 +230,11 @@ fn added_targets_are_served_replaced_and_ended_while_the_job_runs() {
         added.replace(vec!["http://first/"]);
         job.advance().await.unwrap();
         assert!(job.tasks.contains(&arn));
-        until(|| got("first") == ["bucket/a"]).await;
+        serve_until(&job, || got("first") == ["bucket/a"]).await;
         added.replace(vec!["http://second/"]);
         job.advance().await.unwrap();
         put(&fixture, &["b"]).await;
-        until(|| got("second").contains(&"bucket/b".to_owned())).await;
+        serve_until(&job, || got("second").contains(&"bucket/b".to_owned())).await;
         assert!(!got("first").contains(&"bucket/b".to_owned()));
         added.replace(Vec::new());
         job.advance().await.unwrap();

@@ -24,10 +24,15 @@ fn rules(actions: &str) -> BucketLifecycle {
 
 /// Runs the job for this many days of the shortened calendar.
 async fn run_for(fixture: &Fixture, days: u32) {
+    let begun = timer::now();
+    run_until(fixture, async || timer::since(begun) >= DAY * days).await;
+}
+
+/// Makes steps of the job until a condition is true.
+async fn run_until(fixture: &Fixture, condition: impl AsyncFn() -> bool) {
     let mut job = LifecycleJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock));
     let control = JobControl::new("lifecycle", 0, Arc::default(), Arc::new(SystemClock));
-    let begun = timer::now();
-    while timer::since(begun) < DAY * days {
+    while !condition().await {
         job.step(&control).await.unwrap();
         timer::sleep(Duration::from_millis(20)).await;
     }
@@ -182,14 +187,13 @@ async fn a_delete_marker_without_versions_is_deleted() {
     };
     let bucket = fixture.configure(&bucket, change).await;
     fixture.put(&bucket, "old/k", b"x").await;
-    run_for(&fixture, 2).await;
+    run_until(&fixture, async || versions(&fixture, &bucket).await != [("old/k".to_owned(), false)]).await;
     let marked = [("old/k".to_owned(), true), ("old/k".to_owned(), false)];
     assert!(
         versions(&fixture, &bucket).await.starts_with(&marked[..1]),
         "the object is noncurrent or already deleted"
     );
-    run_for(&fixture, 3).await;
-    assert!(versions(&fixture, &bucket).await.is_empty());
+    run_until(&fixture, async || versions(&fixture, &bucket).await.is_empty()).await;
 }
 
 /// A preview changes nothing, and lists the actions that the job then takes.
