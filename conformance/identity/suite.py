@@ -377,6 +377,15 @@ def key_rotation(world):
     refused("InvalidIdentityToken", world.exchange, old)
 
 
+@check("a policy limits the region of new buckets")
+def regions(world):
+    _, user = world.user("regional", allow("s3:CreateBucket", Condition={"StringEquals": {"s3:LocationConstraint": "sa-east-1"}}))
+    name = f"{BUCKET}-regional"
+    for region, expected in (("eu-west-1", False), ("sa-east-1", True)):
+        equal(allowed(user.s3.create_bucket, Bucket=name, CreateBucketConfiguration={"LocationConstraint": region}), expected, region)
+    world.root.s3.delete_bucket(Bucket=name)
+
+
 @check("boto3: all resources can be deleted")
 def clean(world):
     iam, s3 = world.root.iam, world.root.s3

@@ -41,6 +41,7 @@ const OWNERSHIP: &str =
 const BLOCK: &str = "<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls></PublicAccessBlockConfiguration>";
 const POLICY: &str = r#"{"Version":"2012-10-17","Statement":{"Effect":"Deny","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::guarded/none"}}"#;
 const ACCOUNT: &[(&str, &str)] = &[("x-amz-account-id", "000000000000")];
+const HOLD: &str = "<LegalHold><Status>ON</Status></LegalHold>";
 const TAGS: &str = "<Tagging><TagSet><Tag><Key>a</Key><Value>1</Value></Tag></TagSet></Tagging>";
 const ADDED_TAGS: &str =
     "<TagResourceRequest><Tags><Tag><Key>a</Key><Value>1</Value></Tag></Tags></TagResourceRequest>";
@@ -166,8 +167,8 @@ const ROWS: &[Row] = &[
     (O::BucketAbac, "GET", "/guarded?abac", &[], "", NOT_SUPPORTED),
     (O::BucketDefaultStorageClass, "GET", "/guarded?default-storage-class", &[], "", NOT_SUPPORTED),
     (O::CreateSession, "GET", "/guarded?session", &[], "", NOT_SUPPORTED),
-    (O::PutObjectRetention, "PUT", "/guarded/key?retention", &[], "", MALFORMED),
-    (O::PutObjectLegalHold, "PUT", "/guarded/key?legal-hold", &[], "", MALFORMED),
+    (O::PutObjectRetention, "PUT", "/guarded/key?retention", &[], "<Retention/>", (400, "InvalidRequest")),
+    (O::PutObjectLegalHold, "PUT", "/guarded/key?legal-hold", &[], HOLD, (400, "InvalidRequest")),
     (O::GetPart, "GET", "/guarded/key?part&uploadId=u&partNumber=1", &[], "", NOT_SUPPORTED),
     (O::GetObjectTorrent, "GET", "/guarded/key?torrent", &[], "", NOT_SUPPORTED),
     (O::RestoreObject, "POST", "/guarded/key?restore", &[], "", MALFORMED),

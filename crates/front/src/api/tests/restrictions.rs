@@ -219,3 +219,35 @@ async fn an_append_can_name_the_key_as_a_reply_did() {
         assert_eq!(server.send("PUT", "/bkt/k", &headers, b"2").await.status, status, "{id}");
     }
 }
+
+#[actix_rt::test]
+async fn a_policy_reads_the_lock_in_the_body_of_a_request() {
+    let server = Server::new();
+    server.send("PUT", "/bkt", &[("x-amz-bucket-object-lock-enabled", "true")], b"").await;
+    server.send("PUT", "/bkt/k", &[], b"x").await;
+    let policy = br#"{"Version":"2012-10-17","Statement":[
+        {"Effect":"Deny","Principal":"*","Action":"s3:PutObjectRetention","Resource":"arn:aws:s3:::bkt/*",
+         "Condition":{"NumericGreaterThan":{"s3:object-lock-remaining-retention-days":"40000"}}},
+        {"Effect":"Deny","Principal":"*","Action":"s3:PutObjectRetention","Resource":"arn:aws:s3:::bkt/*",
+         "Condition":{"StringNotEquals":{"s3:object-lock-mode":"GOVERNANCE"}}},
+        {"Effect":"Deny","Principal":"*","Action":"s3:PutObjectLegalHold","Resource":"arn:aws:s3:::bkt/*",
+         "Condition":{"StringEquals":{"s3:object-lock-legal-hold":"OFF"}}}]}"#;
+    assert_eq!(server.send("PUT", "/bkt?policy", &[], policy).await.status, 204);
+    let retention = |mode: &str, year: u32| {
+        format!(
+            "<Retention><Mode>{mode}</Mode><RetainUntilDate>{year}-01-01T00:00:00Z</RetainUntilDate></Retention>"
+        )
+    };
+    let hold = |status: &str| format!("<LegalHold><Status>{status}</Status></LegalHold>");
+    let claims = [("x-amz-object-lock-mode", "GOVERNANCE"), ("x-amz-object-lock-legal-hold", "ON")];
+    for (setting, headers, body, status) in [
+        ("retention", &[][..], retention("GOVERNANCE", 2300), 403),
+        ("retention", &claims, retention("COMPLIANCE", 2070), 403),
+        ("retention", &[], retention("GOVERNANCE", 2070), 200),
+        ("legal-hold", &[], hold("ON"), 200),
+        ("legal-hold", &claims, hold("OFF"), 403),
+    ] {
+        let reply = server.send("PUT", &format!("/bkt/k?{setting}"), headers, body.as_bytes()).await;
+        assert_eq!(reply.status, status, "{body}");
+    }
+}

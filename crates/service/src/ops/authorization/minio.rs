@@ -1,13 +1,10 @@
 //! Answers for callers whose policies came from MinIO, where MinIO does more than ask for another action
 //! (`docs/minio-policies.md`).
 
-use std::borrow::Cow;
-
 use super::Authorizer;
 use super::LoadedTarget;
 use super::OtherParameter;
 use super::RequestedChange;
-use super::required_permissions::required_permissions;
 use crate::base::Identity;
 use crate::iam::share_link::is_visitor;
 use crate::ops::Error;
@@ -16,13 +13,10 @@ use crate::ops::RequestContext;
 use crate::policy;
 use crate::policy::AccessRequest;
 use crate::policy::PrincipalPolicies;
-use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
 use crate::policy::Resource;
-use crate::s3::date;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
-use crate::s3::object_lock::Retention;
 use crate::s3::operation::Operation;
 
 impl Authorizer<'_> {
@@ -143,40 +137,5 @@ impl OperationContext<'_> {
         let buckets = self.buckets.borrow();
         let authorizer = Authorizer { service: self.service, context, buckets: &buckets };
         Ok(authorizer.evaluate(permission, None, RequestedChange::default())?.is_some())
-    }
-
-    /// Authorizes PutObjectRetention for a caller with a policy from MinIO, whose conditions read the retention in the body.
-    pub(in crate::ops) async fn authorize_retention(
-        &self,
-        retention: Option<Retention>,
-    ) -> Result<(), Error> {
-        let request = RetentionValues { request: self.context.request, retention };
-        let context = RequestContext { request: &request, ..*self.context };
-        let permissions = required_permissions(&self.operation_request, self.context.request);
-        let buckets = self.buckets.borrow().clone();
-        let authorizer = Authorizer { service: self.service, context: &context, buckets: &buckets };
-        authorizer.require(&permissions, RequestedChange::default()).await.map(drop)
-    }
-}
-
-/// The request as if it had a retention in its headers.
-struct RetentionValues<'a> {
-    request: &'a dyn RequestValues,
-    retention: Option<Retention>,
-}
-
-impl RequestValues for RetentionValues<'_> {
-    fn header(&self, name: &str) -> Option<Cow<'_, str>> {
-        match name {
-            "x-amz-object-lock-mode" => self.retention.map(|retention| retention.mode.name().into()),
-            "x-amz-object-lock-retain-until-date" => {
-                self.retention.map(|retention| date::iso(retention.until).into())
-            }
-            _ => self.request.header(name),
-        }
-    }
-
-    fn parameter(&self, name: &str) -> Option<&str> {
-        self.request.parameter(name)
     }
 }

@@ -7,6 +7,7 @@
 pub(super) mod account_access_cache;
 pub(super) mod bucket_access;
 pub(super) mod bucket_access_cache;
+pub(super) mod locks;
 mod minio;
 pub mod required_permissions;
 pub(super) mod upload_headers;
@@ -59,6 +60,8 @@ pub(super) struct RequestedChange<'a> {
     pub tags: &'a [(String, String)],
     /// `true` if the request creates the bucket or object that the permission is about.
     pub is_new: bool,
+    /// `LocationConstraint` of a new bucket.
+    pub location: Option<&'a str>,
 }
 
 /// Authorizes the accesses of one request.
@@ -143,17 +146,18 @@ impl Authorizer<'_> {
         operation_request: &OperationRequest<'_>,
     ) -> Result<Authorized, Error> {
         match operation_request.operation {
-            Operation::DeleteObjects | Operation::PutObjectTagging => {
+            Operation::DeleteObjects
+            | Operation::PutObjectTagging
+            | Operation::PutObjectRetention
+            | Operation::PutObjectLegalHold => {
                 return self.defer(operation_request).await;
             }
-            // The body contains the tags of the new bucket, which policy conditions can depend on.
+            // The body contains the tags and the region of the new bucket, which policy conditions can depend on.
             Operation::CreateBucket if !self.is_hopeless(Operation::CreateBucket) => {
                 return Ok(policy::defer_authorization(self.context.identity));
             }
-            // With a policy from MinIO, the list has the caller's own buckets, and conditions read the retention in the body.
-            Operation::ListBuckets | Operation::PutObjectRetention
-                if self.context.permissions.has_minio() =>
-            {
+            // With a policy from MinIO, the list has the caller's own buckets.
+            Operation::ListBuckets if self.context.permissions.has_minio() => {
                 return Ok(policy::defer_authorization(self.context.identity));
             }
             _ => {}
@@ -163,6 +167,7 @@ impl Authorizer<'_> {
         let change = RequestedChange {
             tags: &tags,
             is_new: required_permissions::creates_resource(operation_request.operation),
+            location: None,
         };
         let permissions = required_permissions::required_permissions(operation_request, self.context.request);
         let authorized = self.require(&permissions, change).await?;
@@ -209,7 +214,7 @@ impl Authorizer<'_> {
             || is_large && !may_be_allowed(false) && !may_be_allowed(true)
     }
 
-    /// Defers authorization when the objects or tags are named in the body (DeleteObjects, PutObjectTagging). Requests
+    /// Defers authorization when the body names the objects, the tags or the lock. Requests
     /// to private buckets are denied here, before the body is read, if they are anonymous, or large and cannot be allowed.
     async fn defer(&self, operation_request: &OperationRequest<'_>) -> Result<Authorized, Error> {
         if let Some(name) = operation_request.bucket.filter(|_| self.is_hopeless(operation_request.operation))
@@ -388,10 +393,11 @@ impl Authorizer<'_> {
         let is_step =
             matches!(self.context.operation, "CreateMultipartUpload" | "UploadPart" | "UploadPartCopy");
         let step = is_step.then(|| [("s3:ObjectCreationOperation", "false".to_owned())]);
+        let other = step.or_else(|| Some([("s3:LocationConstraint", change.location?.to_owned())]));
         let conditions = ConditionContext {
             existing_tags,
             request_tags: change.tags,
-            others: step.as_ref().map_or(&[], |step| &step[..]),
+            others: other.as_ref().map_or(&[], |other| &other[..]),
             ..self.context.conditions(self.service.clock.now())
         };
         let resource_policies = target.map(|target| {

@@ -203,7 +203,10 @@ impl FileLayer<'_> {
         let is_new = matches!(operation, Operation::PutObject | Operation::PutObjectTagging);
         let tags = if let FileAccess::Copy(_, _, source) = access { source.tags } else { &[] };
         match is_required {
-            true => authorizer.require(&[permission], RequestedChange { is_new, tags }).await.map(|_| true),
+            true => authorizer
+                .require(&[permission], RequestedChange { is_new, tags, location: None })
+                .await
+                .map(|_| true),
             false => authorizer.is_allowed(&permission).await,
         }
     }

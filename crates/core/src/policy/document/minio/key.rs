@@ -114,6 +114,12 @@ impl MinioKey {
     fn value<'a>(&self, context: &'a EvaluationContext<'_>) -> Option<Cow<'a, str>> {
         let (conditions, request) = (context.conditions, context.conditions.request);
         Some(match self {
+            // MinIO does not show the body of this request to conditions.
+            Self::Header(name)
+                if context.operation == "PutObjectLegalHold" && name.ends_with("legal-hold") =>
+            {
+                return None;
+            }
             Self::Header(name) => request.header(name)?,
             Self::HeaderOrEmpty(name) => request.header(name).unwrap_or_default(),
             Self::Parameter(name) => request.parameter(name)?.into(),

@@ -4,6 +4,7 @@
 
 use crate::ops::Error;
 use crate::ops::OperationContext;
+use crate::ops::authorization::locks::RequestedLock;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::event_match::EventName;
 
@@ -28,11 +29,9 @@ pub async fn get(call: &OperationContext<'_>, name: &ObjectRef) -> Result<bool, 
 
 /// Sets or removes the legal hold of a version.
 pub async fn put(call: &OperationContext<'_>, name: &ObjectRef, is_on: bool) -> Result<(), Error> {
-    call.update_metadata(name, async |bucket, object| {
-        call.require_object_lock(bucket)?;
-        object.record.body.legal_hold = Some(is_on);
+    call.change_lock(name, RequestedLock::LegalHold(is_on), async |object| {
+        object.body.legal_hold = Some(is_on);
         Ok(())
     })
     .await
-    .map(drop)
 }

@@ -4,6 +4,7 @@
 
 use crate::ops::Error;
 use crate::ops::OperationContext;
+use crate::ops::authorization::locks::RequestedLock;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::event_match::EventName;
 use crate::s3::object_lock::Retention;
@@ -36,13 +37,9 @@ pub async fn put(
     retention: Option<Retention>,
     bypass_governance: bool,
 ) -> Result<(), Error> {
-    if call.context.permissions.has_minio() {
-        Box::pin(call.authorize_retention(retention)).await?;
-    }
-    let may_bypass = call.may_bypass_governance(name, bypass_governance).await?;
-    call.update_metadata(name, async |bucket, object| {
-        call.require_object_lock(bucket)?;
-        let body = &mut object.record.body;
+    call.change_lock(name, RequestedLock::Retention(retention), async |object| {
+        let may_bypass = call.may_bypass_governance(name, bypass_governance).await?;
+        let body = &mut object.body;
         if let Some(retention) = retention {
             call.check_future(retention)?;
         }
@@ -58,5 +55,4 @@ pub async fn put(
         Ok(())
     })
     .await
-    .map(drop)
 }
