@@ -159,7 +159,7 @@ impl<'a> UploadTable<'a> {
         Ok(self.detailed(bucket, key, id).await?.and_then(|row| row.record.predecessor))
     }
 
-    /// Returns the headers that have created an open or recently completed upload; `None` if an earlier release has opened it.
+    /// Returns the headers that have created an open or recently ended upload; `None` if an earlier release has opened it.
     #[doc(hidden)]
     pub async fn creation_headers(
         self,
@@ -173,6 +173,21 @@ impl<'a> UploadTable<'a> {
         let row = keys::ended_upload(bucket, key.as_str(), id);
         let ended = self.store.metadata.get::<DetailedEndedUpload>(&row).await?;
         Ok(Some(ended.map(|row| row.record.headers).unwrap_or_default()))
+    }
+
+    /// Returns the initiator of an open or recently ended upload.
+    #[doc(hidden)]
+    pub async fn initiator(
+        self,
+        bucket: BucketId,
+        key: &ObjectKey,
+        id: &UploadId,
+    ) -> Result<Option<String>, Error> {
+        if let Some(open) = self.get(bucket, key, id).await? {
+            return Ok(Some(open.record.initiator_id().to_owned()));
+        }
+        let row = keys::ended_upload(bucket, key.as_str(), id);
+        Ok(self.store.metadata.get::<DetailedEndedUpload>(&row).await?.map(|row| row.record.initiator))
     }
 
     async fn detailed(
@@ -433,8 +448,10 @@ impl<'a> UploadTable<'a> {
         let open = keys::open_upload(bucket, key, id);
         transaction.expect(Expect::Revision(open.clone(), upload.revision));
         transaction.delete(open);
+        let initiator = upload.record.initiator_id().to_owned();
         let ended = EndedUpload { id: *id, at: self.store.clock.now(), outcome };
-        transaction.put(keys::ended_upload(bucket, key, id), &DetailedEndedUpload { ended, headers });
+        transaction
+            .put(keys::ended_upload(bucket, key, id), &DetailedEndedUpload { ended, headers, initiator });
     }
 
     pub(super) fn pending_object(self, upload: &Upload, completion: Completion) -> PendingObject {
@@ -485,14 +502,15 @@ impl<'a> UploadTable<'a> {
         loop {
             retry.next_attempt().await?;
             let epoch = self.store.read_epoch();
-            let Some(upload) = self.get(bucket, key, id).await? else {
+            let Some(Stored { revision, record }) = self.detailed(bucket, key, id).await? else {
                 self.store.confirm_unchanged(epoch, Some(bucket)).await?;
                 return Ok(false);
             };
+            let (upload, headers) = (Stored { revision, record: record.upload }, record.headers);
             let rows = self.part_rows(Some(bucket), id, 0, PARTS_MAX).await?;
             let mut transaction = Transaction::new();
             self.consume_parts(&mut transaction, &rows, &[]);
-            self.end_upload(&mut transaction, bucket, &upload, UploadOutcome::Aborted, Vec::new());
+            self.end_upload(&mut transaction, bucket, &upload, UploadOutcome::Aborted, headers);
             let was_charged = self.store.charges().discharge_upload(&mut transaction, bucket, id).await?;
             if self.store.try_commit(transaction).await? {
                 self.limit_ended_uploads(bucket, was_charged).await;

@@ -150,18 +150,20 @@ impl Record for EndedUpload {
     }
 }
 
-/// An ended upload, with the headers that authorize a repetition of its completion.
+/// An ended upload, with what authorizes a repetition of its completion or abort.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DetailedEndedUpload {
     pub ended: EndedUpload,
     pub headers: CreationHeaders,
+    /// Canonical id or ARN of the initiator. Empty in the rows of earlier releases.
+    pub initiator: String,
 }
 
 impl Record for DetailedEndedUpload {
     const FORMAT: u8 = 4;
 
     fn added_since(format: u8) -> usize {
-        EndedUpload::added_since(format) + usize::from(format < Self::FORMAT)
+        EndedUpload::added_since(format) + 2 * usize::from(format < Self::FORMAT)
     }
 }
 
@@ -233,6 +235,12 @@ impl Record for DetailedPart {
 }
 
 impl Upload {
+    /// Returns the canonical id or the ARN of the initiator.
+    #[doc(hidden)]
+    pub fn initiator_id(&self) -> &str {
+        if self.initiator.is_empty() { &self.owner } else { &self.initiator }
+    }
+
     /// Returns the names of the chunks, in the order of their part numbers. The name of a deleted chunk is empty.
     #[doc(hidden)]
     pub fn chunk_names(&self) -> Vec<&str> {

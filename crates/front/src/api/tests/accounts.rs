@@ -237,6 +237,21 @@ async fn uploads_are_managed_by_their_initiator() {
     }
 }
 
+#[actix_rt::test]
+async fn the_initiator_of_an_upload_can_repeat_its_abort() {
+    let server = Server::with_bucket().await;
+    let policy = br#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"000000000007"},"Action":"s3:PutObject",
+        "Resource":"arn:aws:s3:::bkt/*","Condition":{"StringEquals":{"s3:x-amz-storage-class":"STANDARD_IA"}}}]}"#;
+    let tenant = Tenant::new(&server).await;
+    assert_eq!(server.send("PUT", "/bkt?policy", &[], policy).await.status, 204);
+    let created = tenant.send("POST", "/bkt/k?uploads", &[("x-amz-storage-class", "STANDARD_IA")], b"").await;
+    let upload = format!("/bkt/k?uploadId={}", created.element("UploadId"));
+    for _ in 0..2 {
+        assert_eq!(tenant.send("DELETE", &upload, &[], b"").await.status, 204);
+    }
+    assert_eq!(tenant.send("PUT", &format!("{upload}&partNumber=1"), &[], b"x").await.status, 404);
+}
+
 /// Policy conditions apply to the tags of the existing object and to the tags that a request sets.
 #[actix_rt::test]
 async fn policy_conditions_apply_to_tags() {

@@ -377,8 +377,8 @@ impl Authorizer<'_> {
         }
         let id = self.context.request.parameter("uploadId").and_then(|id| id.parse().ok());
         let Some(id) = id else { return Ok(false) };
-        let upload = self.service.store.uploads().get(bucket.bucket().record.id, key, &id).await?;
-        Ok(upload.is_some_and(|upload| is_initiator(&upload.record, caller)))
+        let initiator = self.service.store.uploads().initiator(bucket.bucket().record.id, key, &id).await?;
+        Ok(initiator.is_some_and(|initiator| is_initiator(&initiator, caller)))
     }
 
     /// Evaluates the policies of the caller and of the target. `None` is a denial.

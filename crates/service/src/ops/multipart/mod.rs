@@ -84,12 +84,11 @@ fn initiator(caller: Option<&Caller>) -> &str {
 
 /// Returns the `Initiator` id of an upload.
 pub fn initiator_of(upload: &Upload) -> &str {
-    if upload.initiator.is_empty() { &upload.owner } else { &upload.initiator }
+    upload.initiator_id()
 }
 
-/// Returns whether the caller belongs to the account that created the upload.
-pub(super) fn is_initiator(upload: &Upload, caller: Option<&Caller>) -> bool {
-    let initiator = initiator_of(upload);
+/// Returns whether the caller belongs to the account of an initiator.
+pub(super) fn is_initiator(initiator: &str, caller: Option<&Caller>) -> bool {
     let of_account = |caller: &Caller| {
         // `arn:aws:iam::123456789012:user/alice`
         initiator.starts_with("arn:") && initiator.split(':').nth(4) == Some(&caller.account.to_string())

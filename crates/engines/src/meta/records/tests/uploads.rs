@@ -73,13 +73,16 @@ fn upload_without_optional_fields() {
 #[test]
 fn ended_uploads_with_and_without_headers_read_each_other() {
     let ended = EndedUpload { id: ID, at: Timestamp::from_millis(9), outcome: UploadOutcome::Aborted };
-    let detailed =
-        DetailedEndedUpload { ended: ended.clone(), headers: vec![("n".to_owned(), "v".to_owned())] };
-    assert_row(&detailed, 4, "06*16 09 01 01 01 'n' 01 'v'");
+    let detailed = DetailedEndedUpload {
+        ended: ended.clone(),
+        initiator: "me".to_owned(),
+        headers: vec![("n".to_owned(), "v".to_owned())],
+    };
+    assert_row(&detailed, 4, "06*16 09 01 01 01 'n' 01 'v' 02 'me'");
     let key = keys::system("row");
     assert_eq!(codec::decode::<EndedUpload>(&key, &codec::encode(&detailed)).unwrap().record, ended);
     let old = codec::decode::<DetailedEndedUpload>(&key, &codec::encode(&ended)).unwrap().record;
-    assert_eq!(old, DetailedEndedUpload { headers: Vec::new(), ..detailed });
+    assert_eq!(old, DetailedEndedUpload { headers: Vec::new(), initiator: String::new(), ..detailed });
 }
 
 #[test]
