@@ -587,6 +587,11 @@ def presigned_v2(s3):
     url = s3.client.generate_presigned_url("get_object", {"Bucket": s3.bucket, "Key": "plain"})
     status, _, body = http("GET", url)
     equal((status, body), (200, b"x"), "GET")
+    url = s3.client.generate_presigned_url("put_object", {"Bucket": s3.bucket, "Key": "signed/v2", "Metadata": {"a": "1"}, "ContentType": "a/b"})
+    for value, expected in (("1", 200), ("2", 403)):
+        equal(http("PUT", url, b"x", {"x-amz-meta-a": value, "Content-Type": "a/b"})[0], expected, f"PUT with the header value {value}")
+    equal(s3.get("signed/v2")[1]["Metadata"], {"a": "1"}, "the metadata")
+    s3.client.delete_object(Bucket=s3.bucket, Key="signed/v2")
 
 
 @check("presigned POST from a form")

@@ -245,9 +245,13 @@ impl<'a> SignatureV2<'a> {
     }
 
     /// Adds the `x-amz-*` headers, sorted by name. In signed URLs, parameters with such names count as
-    /// headers.
+    /// headers. A value that is sent in both places counts once.
     fn add_headers(&self, message: &mut Vec<u8>) {
-        let in_query = parameters(self.head.query).filter(|(name, _)| name.starts_with(AMZ_PREFIX));
+        let is_header = |name: &str, value: &str| {
+            self.head.value(name).is_some_and(|sent| sent.trim_ascii() == value.as_bytes())
+        };
+        let in_query = parameters(self.head.query)
+            .filter(|(name, value)| name.starts_with(AMZ_PREFIX) && !is_header(name, value));
         let mut headers: Vec<(&str, Vec<u8>)> =
             in_query.map(|(name, value)| (name, value.into_bytes())).collect();
         let of_head = self.head.headers.iter().filter(|(name, _)| name.starts_with(AMZ_PREFIX));
