@@ -377,6 +377,27 @@ def key_rotation(world):
     refused("InvalidIdentityToken", world.exchange, old)
 
 
+@check("a policy sees the versions and conditions of copies and of DeleteObjects")
+def object_versions(world):
+    root, name = world.root.s3, f"{BUCKET}-versions"
+    root.create_bucket(Bucket=name)
+    root.put_bucket_versioning(Bucket=name, VersioningConfiguration={"Status": "Enabled"})
+    kept, free = ({"Key": "k", "VersionId": root.put_object(Bucket=name, Key="k", Body=b"x")["VersionId"]} for _ in range(2))
+    _, user = world.user(
+        "versions", allow("s3:*"), allow("s3:DeleteObject", Effect="Deny", Condition={"Null": {"s3:if-match": "true"}}),
+        allow(["s3:GetObjectVersion", "s3:DeleteObjectVersion"], Effect="Deny", Condition={"StringEquals": {"s3:VersionId": kept["VersionId"]}}))
+    copies = [allowed(user.s3.copy_object, Bucket=name, Key="copy", CopySource={"Bucket": name, **source}) for source in (kept, free)]
+    equal(copies, [False, True], "the copies")
+    conditional = {"Key": "copy", "ETag": root.head_object(Bucket=name, Key="copy")["ETag"]}
+    for item, errors in ((kept, ["AccessDenied"]), (free, []), ({"Key": "copy"}, ["AccessDenied"]), (conditional, [])):
+        reply = user.s3.delete_objects(Bucket=name, Delete={"Objects": [item]})
+        equal([error["Code"] for error in reply.get("Errors", [])], errors, f"the deletion of {item}")
+    left = root.list_object_versions(Bucket=name)
+    for version in left["Versions"] + left["DeleteMarkers"]:
+        root.delete_object(Bucket=name, Key=version["Key"], VersionId=version["VersionId"])
+    root.delete_bucket(Bucket=name)
+
+
 @check("a policy limits the region of new buckets")
 def regions(world):
     _, user = world.user("regional", allow("s3:CreateBucket", Condition={"StringEquals": {"s3:LocationConstraint": "sa-east-1"}}))

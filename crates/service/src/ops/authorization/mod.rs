@@ -60,8 +60,8 @@ pub(super) struct RequestedChange<'a> {
     pub tags: &'a [(String, String)],
     /// `true` if the request creates the bucket or object that the permission is about.
     pub is_new: bool,
-    /// `LocationConstraint` of a new bucket.
-    pub location: Option<&'a str>,
+    /// A condition key whose value is in the body, and that value.
+    pub of_body: Option<(&'static str, &'a str)>,
 }
 
 /// Authorizes the accesses of one request.
@@ -167,7 +167,7 @@ impl Authorizer<'_> {
         let change = RequestedChange {
             tags: &tags,
             is_new: required_permissions::creates_resource(operation_request.operation),
-            location: None,
+            of_body: None,
         };
         let permissions = required_permissions::required_permissions(operation_request, self.context.request);
         let authorized = self.require(&permissions, change).await?;
@@ -392,12 +392,15 @@ impl Authorizer<'_> {
         let existing_tags = target.map_or(&[][..], |target| target.state.tags());
         let is_step =
             matches!(self.context.operation, "CreateMultipartUpload" | "UploadPart" | "UploadPartCopy");
-        let step = is_step.then(|| [("s3:ObjectCreationOperation", "false".to_owned())]);
-        let other = step.or_else(|| Some([("s3:LocationConstraint", change.location?.to_owned())]));
+        let step = is_step.then_some(("s3:ObjectCreationOperation", "false"));
+        // The query does not have the version of a copy's source, or that of an item of DeleteObjects.
+        let version = permission.version.map(|version| ("s3:versionid", version.to_string()));
+        let others = step.into_iter().chain(change.of_body).map(|(key, value)| (key, value.to_owned()));
+        let others: Vec<_> = others.chain(version).collect();
         let conditions = ConditionContext {
             existing_tags,
             request_tags: change.tags,
-            others: other.as_ref().map_or(&[], |other| &other[..]),
+            others: &others,
             ..self.context.conditions(self.service.clock.now())
         };
         let resource_policies = target.map(|target| {

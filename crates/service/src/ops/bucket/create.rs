@@ -140,12 +140,8 @@ async fn authorize(call: &OperationContext<'_>, input: &Input) -> Result<(), Err
         let action = Operation::PutBucketTagging.action();
         permissions.push(RequiredPermission::new(action, Some(&input.bucket), None));
     }
-    call.require(
-        &permissions,
-        RequestedChange { tags: &input.tags, is_new: true, location: input.location.as_deref() },
-    )
-    .await
-    .map(drop)
+    let of_body = input.location.as_deref().map(|location| ("s3:LocationConstraint", location));
+    call.require(&permissions, RequestedChange { tags: &input.tags, is_new: true, of_body }).await.map(drop)
 }
 
 /// Sets the ACL of an existing bucket, like PutBucketAcl. The caller needs the permission for it if the ACL
