@@ -68,6 +68,7 @@ impl ConnectedClient {
 fn allocations_of_requests_stay_below_their_limits() {
     counting::ignore_this_thread();
     let server = Server::start();
+    pause_jobs(&server);
     let client = server.client_with_bucket("bucket");
     client.put("/listed", "");
     let mut client = ConnectedClient { raw: RawConnection::connect(server.address()), client };
@@ -103,7 +104,17 @@ fn allocations_of_requests_stay_below_their_limits() {
     assert!(exceeded.is_empty(), "more allocations than allowed: {}\n{table}", exceeded.join(", "));
 }
 
-/// Returns the lower quartile of all requests. Background jobs add to a request, and on a busy machine to most of them.
+/// Pauses all jobs. They look for work several times a second, so on a busy machine they would add to every large request.
+fn pause_jobs(server: &Server) {
+    let admin = server.client().at(server.admin_address());
+    let list: serde_json::Value = serde_json::from_slice(&admin.get("/admin/v1/jobs").body).unwrap();
+    for job in list["jobs"].as_array().unwrap() {
+        let path = format!("/admin/v1/jobs/{}/pause", job["name"].as_str().unwrap());
+        assert_eq!(admin.request("POST", &path).send().status, 200, "{path}");
+    }
+}
+
+/// Returns the lower quartile of all requests, because timers of the server add to some of them.
 fn measure(name: &str, request: &mut impl FnMut(&str, usize)) -> Allocated {
     (0..REQUESTS).for_each(|number| request(name, number));
     let is_traced = std::env::var("HOLDALL_ALLOCATIONS").is_ok_and(|value| value == "sites");
