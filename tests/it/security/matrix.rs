@@ -41,6 +41,7 @@ const OWNERSHIP: &str =
 const BLOCK: &str = "<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls></PublicAccessBlockConfiguration>";
 const POLICY: &str = r#"{"Version":"2012-10-17","Statement":{"Effect":"Deny","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::guarded/none"}}"#;
 const ACCOUNT: &[(&str, &str)] = &[("x-amz-account-id", "000000000000")];
+const NEW_KEY: &str = "<ObjectEncryption><SSE-KMS><KMSKeyArn>new</KMSKeyArn></SSE-KMS></ObjectEncryption>";
 const HOLD: &str = "<LegalHold><Status>ON</Status></LegalHold>";
 const TAGS: &str = "<Tagging><TagSet><Tag><Key>a</Key><Value>1</Value></Tag></TagSet></Tagging>";
 const ADDED_TAGS: &str =
@@ -175,7 +176,7 @@ const ROWS: &[Row] = &[
     (O::SelectObjectContent, "POST", "/guarded/key?select&select-type=2", &[], QUERY, QUERIED),
     (O::RenameObject, "PUT", "/guarded/key?renameObject", &[], "", (400, "InvalidArgument")),
     (O::ObjectAnnotation, "GET", "/guarded/key?annotation", &[], "", NOT_SUPPORTED),
-    (O::UpdateObjectEncryption, "PUT", "/guarded/key?encryption", &[], "", MALFORMED),
+    (O::UpdateObjectEncryption, "PUT", "/guarded/key?encryption", &[], NEW_KEY, (400, "InvalidRequest")),
     (O::DeleteBucketOwnershipControls, "DELETE", "/guarded?ownershipControls", &[], "", (204, "")),
 ];
 

@@ -33,7 +33,9 @@ pub struct Request<'a> {
 /// as read.
 impl policy::RequestValues for Request<'_> {
     fn header(&self, name: &str) -> Option<Cow<'_, str>> {
-        self.named(name).next().map(|(_, value)| latin1(value))
+        // A condition must see the text that the operation reads, or a padded value would escape a Deny.
+        let (_, value) = self.named(name).next()?;
+        Some(std::str::from_utf8(value).map_or_else(|_| latin1(value), |text| text.trim().into()))
     }
 
     fn parameter(&self, name: &str) -> Option<&str> {

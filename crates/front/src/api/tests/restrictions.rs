@@ -251,3 +251,41 @@ async fn a_policy_reads_the_lock_in_the_body_of_a_request() {
         assert_eq!(reply.status, status, "{body}");
     }
 }
+
+#[actix_rt::test]
+async fn a_policy_reads_the_values_that_take_effect() {
+    let server = Server::with_bucket().await;
+    server.send("PUT", "/bkt/k", &[("x-amz-server-side-encryption", "AES256")], b"x").await;
+    let policy = br#"{"Version":"2012-10-17","Statement":[
+        {"Effect":"Deny","Principal":"*","Action":"s3:PutObject","Resource":"arn:aws:s3:::bkt/*",
+         "Condition":{"StringEquals":{"s3:x-amz-acl":"private"}}},
+        {"Effect":"Deny","Principal":"*","Action":"s3:UpdateObjectEncryption","Resource":"arn:aws:s3:::bkt/*",
+         "Condition":{"StringNotEquals":{"s3:x-amz-server-side-encryption-aws-kms-key-id":"orders"}}},
+        {"Effect":"Deny","Principal":"*","Action":"s3:PutBucketTagging","Resource":"arn:aws:s3:::bkt",
+         "Condition":{"ForAnyValue:StringEquals":{"aws:TagKeys":"owner"}}}]}"#;
+    assert_eq!(server.send("PUT", "/bkt?policy", &[], policy).await.status, 204);
+    assert_eq!(server.presigned("PUT", "/bkt/new?x-amz-acl=private%20", &[], b"x").await.status, 403);
+    let claim = [("x-amz-server-side-encryption-aws-kms-key-id", "orders")];
+    for (key, headers, status) in [("other", &claim[..], 403), ("orders", &[], 200)] {
+        let body =
+            format!("<ObjectEncryption><SSE-KMS><KMSKeyArn>{key}</KMSKeyArn></SSE-KMS></ObjectEncryption>");
+        assert_eq!(
+            server.send("PUT", "/bkt/k?encryption", headers, body.as_bytes()).await.status,
+            status,
+            "{key}"
+        );
+    }
+    let (path, account) =
+        ("/v20180820/tags/arn%3Aaws%3As3%3A%3A%3Abkt", [("x-amz-account-id", "000000000000")]);
+    for (key, status) in [("owner", 403), ("colour", 204)] {
+        let body = format!(
+            "<TagResourceRequest><Tags><Tag><Key>{key}</Key><Value>1</Value></Tag></Tags></TagResourceRequest>"
+        );
+        assert_eq!(server.send("POST", path, &account, body.as_bytes()).await.status, status, "{key}");
+        assert_eq!(
+            server.send("DELETE", &format!("{path}?tagKeys={key}"), &account, b"").await.status,
+            status,
+            "{key}"
+        );
+    }
+}

@@ -5,9 +5,9 @@
 //! decides, and returns an [`Authorized`] as proof.
 
 pub(super) mod account_access_cache;
+pub(super) mod attributes;
 pub(super) mod bucket_access;
 pub(super) mod bucket_access_cache;
-pub(super) mod locks;
 mod minio;
 pub mod required_permissions;
 pub(super) mod upload_headers;
@@ -149,7 +149,10 @@ impl Authorizer<'_> {
             Operation::DeleteObjects
             | Operation::PutObjectTagging
             | Operation::PutObjectRetention
-            | Operation::PutObjectLegalHold => {
+            | Operation::PutObjectLegalHold
+            | Operation::UpdateObjectEncryption
+            | Operation::TagResource
+            | Operation::UntagResource => {
                 return self.defer(operation_request).await;
             }
             // The body contains the tags and the region of the new bucket, which policy conditions can depend on.
@@ -214,7 +217,7 @@ impl Authorizer<'_> {
             || is_large && !may_be_allowed(false) && !may_be_allowed(true)
     }
 
-    /// Defers authorization when the body names the objects, the tags or the lock. Requests
+    /// Defers authorization when the body names the objects, the tags or an attribute. Requests
     /// to private buckets are denied here, before the body is read, if they are anonymous, or large and cannot be allowed.
     async fn defer(&self, operation_request: &OperationRequest<'_>) -> Result<Authorized, Error> {
         if let Some(name) = operation_request.bucket.filter(|_| self.is_hopeless(operation_request.operation))

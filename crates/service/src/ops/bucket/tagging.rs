@@ -7,6 +7,8 @@
 
 use crate::ops::Error;
 use crate::ops::OperationContext;
+use crate::ops::authorization::RequestedChange;
+use crate::ops::authorization::required_permissions::required_permissions;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::s3::tagging::BUCKET_TAGS_MAX;
@@ -41,7 +43,7 @@ pub async fn list(call: &OperationContext<'_>, bucket: &BucketName) -> Result<Ta
 
 /// Adds tags to those of a bucket. A tag replaces the one with the same key.
 pub async fn add(call: &OperationContext<'_>, bucket: &BucketName, added: &Tags) -> Result<(), Error> {
-    change(call, bucket, |mut tags| {
+    change(call, bucket, added, |mut tags| {
         tags.retain(|(key, _)| added.iter().all(|(other, _)| other != key));
         tags.extend_from_slice(added);
         Ok(checked(tags, BUCKET_TAGS_MAX)?)
@@ -51,19 +53,23 @@ pub async fn add(call: &OperationContext<'_>, bucket: &BucketName, added: &Tags)
 
 /// Removes the tags with these keys. Unknown keys are ignored.
 pub async fn remove(call: &OperationContext<'_>, bucket: &BucketName, keys: &[&str]) -> Result<(), Error> {
-    change(call, bucket, |mut tags| {
+    let removed: Tags = keys.iter().map(|key| ((*key).to_owned(), String::new())).collect();
+    change(call, bucket, &removed, |mut tags| {
         tags.retain(|(key, _)| !keys.contains(&key.as_str()));
         Ok(tags)
     })
     .await
 }
 
-/// Changes the tags in one commit, so that two requests at once do not lose tags.
+/// Changes the tags in one commit, so that two requests at once do not lose tags. Conditions of policies read `named`.
 async fn change(
     call: &OperationContext<'_>,
     bucket: &BucketName,
+    named: &Tags,
     change: impl Fn(Tags) -> Result<Tags, Error>,
 ) -> Result<(), Error> {
+    let permissions = required_permissions(&call.operation_request, call.context.request);
+    call.require(&permissions, RequestedChange { tags: named, ..RequestedChange::default() }).await?;
     call.try_configure(bucket, |row| {
         match change(tags_of(row)?)? {
             none if none.is_empty() => row.forget::<BucketTags>(),

@@ -2,6 +2,7 @@
 
 use crate::ops::Error;
 use crate::ops::OperationContext;
+use crate::ops::authorization::attributes::RequestedAttribute;
 use crate::s3::error_code::ErrorCode;
 use crate::store::records::KeyHolder;
 
@@ -15,7 +16,7 @@ pub async fn update(
     name: &ObjectRef,
     (key_id, bucket_key): (&str, bool),
 ) -> Result<(), Error> {
-    let changed = call.update_metadata(name, async |_, object| {
+    let changed = call.set_attribute(name, RequestedAttribute::Key(key_id), async |_, object| {
         // The owner of the new key could make the object unreadable. Locked objects must therefore keep their
         // key.
         check_deletable(&object.record, call.service.clock.now(), false)?;
@@ -39,5 +40,5 @@ pub async fn update(
         }
         Ok(())
     });
-    changed.await.map(drop)
+    changed.await
 }

@@ -4,7 +4,7 @@
 
 use crate::ops::Error;
 use crate::ops::OperationContext;
-use crate::ops::authorization::locks::RequestedLock;
+use crate::ops::authorization::attributes::RequestedAttribute;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::event_match::EventName;
 
@@ -29,8 +29,9 @@ pub async fn get(call: &OperationContext<'_>, name: &ObjectRef) -> Result<bool, 
 
 /// Sets or removes the legal hold of a version.
 pub async fn put(call: &OperationContext<'_>, name: &ObjectRef, is_on: bool) -> Result<(), Error> {
-    call.change_lock(name, RequestedLock::LegalHold(is_on), async |object| {
-        object.body.legal_hold = Some(is_on);
+    call.set_attribute(name, RequestedAttribute::LegalHold(is_on), async |bucket, object| {
+        call.require_object_lock(bucket)?;
+        object.record.body.legal_hold = Some(is_on);
         Ok(())
     })
     .await

@@ -7,7 +7,6 @@ use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::authorization::RequestedChange;
-use crate::ops::authorization::locks::RequestedLock;
 use crate::ops::bucket::configured;
 use crate::policy::RequiredPermission;
 use crate::s3::error_code::ErrorCode;
@@ -24,25 +23,6 @@ impl OperationContext<'_> {
         let message = "Bucket is missing Object Lock Configuration";
         configured::<BucketObjectLock>(&bucket.record)?
             .ok_or_else(|| Error::with(ErrorCode::InvalidRequest, message))
-    }
-
-    /// Authorizes a request for a lock, and lets `change` apply it.
-    async fn change_lock(
-        &self,
-        name: &ObjectRef,
-        lock: RequestedLock,
-        change: impl AsyncFn(&mut records::Object) -> Result<(), Error>,
-    ) -> Result<(), Error> {
-        // A caller without the permission must learn nothing about the version.
-        Box::pin(self.authorize_lock(lock)).await?;
-        self.update_metadata(name, async |bucket, object| {
-            // Its tags may have changed since.
-            Box::pin(self.authorize_lock(lock)).await?;
-            self.require_object_lock(bucket)?;
-            change(&mut object.record).await
-        })
-        .await
-        .map(drop)
     }
 
     /// Returns the retention of a new version: from the request, else the default of the bucket.

@@ -4,7 +4,7 @@
 
 use crate::ops::Error;
 use crate::ops::OperationContext;
-use crate::ops::authorization::locks::RequestedLock;
+use crate::ops::authorization::attributes::RequestedAttribute;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::event_match::EventName;
 use crate::s3::object_lock::Retention;
@@ -37,9 +37,10 @@ pub async fn put(
     retention: Option<Retention>,
     bypass_governance: bool,
 ) -> Result<(), Error> {
-    call.change_lock(name, RequestedLock::Retention(retention), async |object| {
+    call.set_attribute(name, RequestedAttribute::Retention(retention), async |bucket, object| {
+        call.require_object_lock(bucket)?;
         let may_bypass = call.may_bypass_governance(name, bypass_governance).await?;
-        let body = &mut object.body;
+        let body = &mut object.record.body;
         if let Some(retention) = retention {
             call.check_future(retention)?;
         }

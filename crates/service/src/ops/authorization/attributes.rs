@@ -1,0 +1,83 @@
+//! Requests whose body sets an attribute of a version. Conditions read it there, as they read it in the headers of an upload.
+
+use std::borrow::Cow;
+
+use super::Authorizer;
+use super::RequestedChange;
+use super::required_permissions::required_permissions;
+use crate::ops::Error;
+use crate::ops::OperationContext;
+use crate::ops::RequestContext;
+use crate::ops::object::ObjectRef;
+use crate::policy::RequestValues;
+use crate::s3::date;
+use crate::s3::encryption::KMS;
+use crate::s3::object_lock::Retention;
+use crate::store::Bucket;
+use crate::store::Object;
+
+/// The attribute in the body of a request.
+#[derive(Clone, Copy)]
+pub(in crate::ops) enum RequestedAttribute<'a> {
+    /// `None` removes the retention.
+    Retention(Option<Retention>),
+    LegalHold(bool),
+    /// The id of a key of SSE-KMS.
+    Key(&'a str),
+}
+
+impl OperationContext<'_> {
+    /// Authorizes the request for an attribute, and lets `change` apply it.
+    pub(in crate::ops) async fn set_attribute(
+        &self,
+        name: &ObjectRef,
+        attribute: RequestedAttribute<'_>,
+        change: impl AsyncFn(&Bucket, &mut Object) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        // A caller without the permission must learn nothing about the version.
+        Box::pin(self.authorize_attribute(attribute)).await?;
+        let changed = self.update_metadata(name, async |bucket, object| {
+            // Its tags may have changed since.
+            Box::pin(self.authorize_attribute(attribute)).await?;
+            change(bucket.as_ref(), object).await
+        });
+        changed.await.map(drop)
+    }
+
+    async fn authorize_attribute(&self, attribute: RequestedAttribute<'_>) -> Result<(), Error> {
+        let request = WithAttribute { request: self.context.request, attribute };
+        let context = RequestContext { request: &request, ..*self.context };
+        let permissions = required_permissions(&self.operation_request, self.context.request);
+        let buckets = self.buckets.borrow().clone();
+        let authorizer = Authorizer { service: self.service, context: &context, buckets: &buckets };
+        authorizer.require(&permissions, RequestedChange::default()).await.map(drop)
+    }
+}
+
+/// The request as if it had an attribute in its headers. Its own such headers have no effect, so they do not count.
+struct WithAttribute<'a> {
+    request: &'a dyn RequestValues,
+    attribute: RequestedAttribute<'a>,
+}
+
+impl RequestValues for WithAttribute<'_> {
+    fn header(&self, name: &str) -> Option<Cow<'_, str>> {
+        use RequestedAttribute as A;
+        Some(match (name, self.attribute) {
+            ("x-amz-object-lock-mode", A::Retention(retention)) => retention?.mode.name().into(),
+            ("x-amz-object-lock-retain-until-date", A::Retention(retention)) => {
+                date::iso(retention?.until).into()
+            }
+            ("x-amz-object-lock-legal-hold", A::LegalHold(true)) => "ON".into(),
+            ("x-amz-object-lock-legal-hold", A::LegalHold(false)) => "OFF".into(),
+            ("x-amz-server-side-encryption", A::Key(_)) => KMS.into(),
+            ("x-amz-server-side-encryption-aws-kms-key-id", A::Key(id)) => id.into(),
+            _ if name.starts_with("x-amz-object-lock-") => return None,
+            _ => self.request.header(name)?,
+        })
+    }
+
+    fn parameter(&self, name: &str) -> Option<&str> {
+        self.request.parameter(name)
+    }
+}
