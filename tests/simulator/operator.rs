@@ -125,7 +125,9 @@ impl World<'_> {
         let is_done = |listed: &Value| listed["id"] == plan["id"] && !listed["last"].is_null();
         let has_ended = |list: &Value| list["plans"].as_array().unwrap().iter().any(is_done);
         self.time.until(|| require(self.sites[0].ask("backups")?, has_ended))?;
-        self.command(0, "DELETE", &format!("backups/{}", plan["id"].as_str().unwrap()), &Value::Null)?;
+        // With `force`, the archive releases its content, so that it is empty at the end of the run.
+        let path = format!("backups/{}?force=true", plan["id"].as_str().unwrap());
+        self.command(0, "DELETE", &path, &Value::Null)?;
         self.model.backup = Some((location, self.model.buckets.clone()));
         Ok(true)
     }
