@@ -29,6 +29,7 @@ use super::commit::bucket_transaction;
 use super::objects::object::CommittedObject;
 use super::objects::object::NewObject;
 use super::objects::object::PendingObject;
+use crate::auth::sign::encoded;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::base::UploadId;
@@ -168,11 +169,20 @@ impl<'a> UploadTable<'a> {
         id: &UploadId,
     ) -> Result<Option<CreationHeaders>, Error> {
         if let Some(open) = self.detailed(bucket, key, id).await? {
-            return Ok(open.record.predecessor.and(Some(open.record.headers)));
+            let DetailedUpload { upload, predecessor, mut headers } = open.record;
+            if let Some((_, tags)) =
+                headers.iter_mut().find(|(name, tags)| name == "x-amz-tagging" && tags.is_empty())
+            {
+                let pairs =
+                    upload.tags.iter().map(|(key, value)| format!("{}={}", encoded(key), encoded(value)));
+                *tags = Vec::from_iter(pairs).join("&");
+            }
+            return Ok(predecessor.and(Some(headers)));
         }
         let row = keys::ended_upload(bucket, key.as_str(), id);
         let ended = self.store.metadata.get::<DetailedEndedUpload>(&row).await?;
-        Ok(Some(ended.map(|row| row.record.headers).unwrap_or_default()))
+        // An ended upload without headers may be of an earlier release. A repetition changes nothing, so its own can count.
+        Ok(ended.map(|row| row.record.headers).filter(|headers| !headers.is_empty()))
     }
 
     /// Returns the initiator of an open or recently ended upload.

@@ -153,7 +153,11 @@ async fn a_policy_that_requires_an_attribute_accepts_the_steps_of_an_upload_that
     for (key, value, headers) in [
         ("x-amz-server-side-encryption-aws-kms-key-id", "orders", &kms[..]),
         ("x-amz-acl", "bucket-owner-full-control", &[("x-amz-acl", "bucket-owner-full-control")]),
-        ("x-amz-storage-class", "STANDARD_IA", &[("x-amz-storage-class", "STANDARD_IA")]),
+        (
+            "x-amz-storage-class",
+            "STANDARD_IA",
+            &[("x-amz-storage-class", "STANDARD_IA"), ("x-amz-tagging", "")],
+        ),
         ("RequestObjectTag/a", "b", &[("x-amz-tagging", "a=b")]),
     ] {
         upload_under_policy(key, value, headers).await;
@@ -230,6 +234,8 @@ async fn a_policy_reads_the_lock_in_the_body_of_a_request() {
          "Condition":{"NumericGreaterThan":{"s3:object-lock-remaining-retention-days":"40000"}}},
         {"Effect":"Deny","Principal":"*","Action":"s3:PutObjectRetention","Resource":"arn:aws:s3:::bkt/*",
          "Condition":{"StringNotEquals":{"s3:object-lock-mode":"GOVERNANCE"}}},
+        {"Effect":"Deny","Principal":"*","NotAction":["s3:PutObjectRetention","s3:PutObjectLegalHold"],"Resource":"arn:aws:s3:::bkt/*",
+         "Condition":{"StringNotEquals":{"s3:object-lock-mode":"GOVERNANCE"}}},
         {"Effect":"Deny","Principal":"*","Action":"s3:PutObjectLegalHold","Resource":"arn:aws:s3:::bkt/*",
          "Condition":{"StringEquals":{"s3:object-lock-legal-hold":"OFF"}}}]}"#;
     assert_eq!(server.send("PUT", "/bkt?policy", &[], policy).await.status, 204);
@@ -244,6 +250,7 @@ async fn a_policy_reads_the_lock_in_the_body_of_a_request() {
         ("retention", &[][..], retention("GOVERNANCE", 2300), 403),
         ("retention", &claims, retention("COMPLIANCE", 2070), 403),
         ("retention", &[], retention("GOVERNANCE", 2070), 200),
+        ("retention", &[("x-amz-bypass-governance-retention", "true")], retention("GOVERNANCE", 2060), 200),
         ("legal-hold", &[], hold("ON"), 200),
         ("legal-hold", &claims, hold("OFF"), 403),
     ] {

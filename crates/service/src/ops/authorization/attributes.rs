@@ -10,6 +10,7 @@ use crate::ops::OperationContext;
 use crate::ops::RequestContext;
 use crate::ops::object::ObjectRef;
 use crate::policy::RequestValues;
+use crate::policy::RequiredPermission;
 use crate::s3::date;
 use crate::s3::encryption::KMS;
 use crate::s3::object_lock::Retention;
@@ -42,6 +43,23 @@ impl OperationContext<'_> {
             change(bucket.as_ref(), object).await
         });
         changed.await.map(drop)
+    }
+
+    /// Returns whether the caller has a permission for a request that sets this retention. A denial is not logged.
+    pub(in crate::ops) async fn is_allowed_with(
+        &self,
+        permission: &RequiredPermission<'_>,
+        retention: Option<Retention>,
+    ) -> Result<bool, Error> {
+        let request = WithAttribute {
+            request: self.context.request,
+            attribute: RequestedAttribute::Retention(retention),
+        };
+        let context = RequestContext { request: &request, ..*self.context };
+        let buckets = self.buckets.borrow().clone();
+        Authorizer { service: self.service, context: &context, buckets: &buckets }
+            .is_allowed(permission)
+            .await
     }
 
     async fn authorize_attribute(&self, attribute: RequestedAttribute<'_>) -> Result<(), Error> {

@@ -62,6 +62,8 @@ pub(super) struct RequestedChange<'a> {
     pub is_new: bool,
     /// A condition key whose value is in the body, and that value.
     pub of_body: Option<(&'static str, &'a str)>,
+    /// `aws:TagKeys`, if the request changes other tags than those that it sets.
+    pub tag_keys: &'a [&'a str],
 }
 
 /// Authorizes the accesses of one request.
@@ -170,7 +172,7 @@ impl Authorizer<'_> {
         let change = RequestedChange {
             tags: &tags,
             is_new: required_permissions::creates_resource(operation_request.operation),
-            of_body: None,
+            ..RequestedChange::default()
         };
         let permissions = required_permissions::required_permissions(operation_request, self.context.request);
         let authorized = self.require(&permissions, change).await?;
@@ -398,7 +400,12 @@ impl Authorizer<'_> {
         let step = is_step.then_some(("s3:ObjectCreationOperation", "false"));
         // The query does not have the version of a copy's source, or that of an item of DeleteObjects.
         let version = permission.version.map(|version| ("s3:versionid", version.to_string()));
-        let others = step.into_iter().chain(change.of_body).map(|(key, value)| (key, value.to_owned()));
+        let tag_keys = change.tag_keys.iter().map(|key| ("aws:TagKeys", *key));
+        let others = step
+            .into_iter()
+            .chain(change.of_body)
+            .chain(tag_keys)
+            .map(|(key, value)| (key, value.to_owned()));
         let others: Vec<_> = others.chain(version).collect();
         let conditions = ConditionContext {
             existing_tags,

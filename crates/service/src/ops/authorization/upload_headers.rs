@@ -7,11 +7,14 @@ use super::Authorizer;
 use super::LoadedTarget;
 use super::RequestedChange;
 use super::requested_tags;
+use crate::base::Caller;
+use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::ops::RequestContext;
 use crate::policy::Authorized;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
+use crate::s3::date;
 use crate::s3::operation::Operation;
 use crate::store::records::CreationHeaders;
 
@@ -33,18 +36,29 @@ const OF_CREATION: [&str; 14] = [
     "x-amz-tagging",
 ];
 
+/// The condition key whose value at the creation is stored with them. Otherwise a slow upload would fall below a minimum.
+const RETENTION_DAYS: &str = "s3:object-lock-remaining-retention-days";
+
 /// Maximum length of all stored values. No quota counts them.
 const BYTES_MAX: usize = 4096;
 
 /// Returns the headers to store with a new upload. Those that exceed the limit are left out, so they meet no policy later.
-pub(in crate::ops) fn creation_headers(request: &dyn RequestValues) -> CreationHeaders {
+pub(in crate::ops) fn creation_headers(request: &dyn RequestValues, now: Timestamp) -> CreationHeaders {
     let mut room = BYTES_MAX;
     let stored = |name: &str| {
-        let value = request.header(name)?;
-        room = room.checked_sub(value.len())?;
+        let value = request.header(name).filter(|value| !value.is_empty())?;
+        let Some(rest) = room.checked_sub(value.len()) else {
+            // An empty value stands for the tags of the upload.
+            return (name == "x-amz-tagging").then(|| (name.to_owned(), String::new()));
+        };
+        room = rest;
         Some((name.to_owned(), value.into_owned()))
     };
-    OF_CREATION.into_iter().filter_map(stored).collect()
+    let until =
+        request.header("x-amz-object-lock-retain-until-date").and_then(|until| date::parse_iso(&until));
+    let days = until
+        .map(|until| (RETENTION_DAYS.to_owned(), until.since(now).as_secs().div_ceil(86_400).to_string()));
+    OF_CREATION.into_iter().filter_map(stored).chain(days).collect()
 }
 
 impl Authorizer<'_> {
@@ -54,7 +68,8 @@ impl Authorizer<'_> {
             && permission.action == Operation::PutObject.action()
     }
 
-    /// Evaluates such a permission. The upload is read only if the policies deny a request without attributes. `None` is a denial.
+    /// Evaluates such a permission. `None` is a denial. A part reads its upload only if the policies deny a request without
+    /// attributes. The completion makes the attributes take effect, so it must also meet a policy that denies them.
     pub(super) async fn evaluate_for_upload(
         &self,
         permission: &RequiredPermission<'_>,
@@ -65,16 +80,27 @@ impl Authorizer<'_> {
             let request = AsCreated { request: self.context.request, headers };
             let (context, tags) =
                 (RequestContext { request: &request, ..*self.context }, requested_tags(&request));
-            let change = RequestedChange { tags: &tags, ..change };
+            let days = headers.iter().find(|(name, _)| name == RETENTION_DAYS);
+            let of_body = days.map(|(_, days)| (RETENTION_DAYS, days.as_str()));
+            let change = RequestedChange { tags: &tags, of_body, ..change };
             Authorizer { context: &context, ..*self }.evaluate(permission, Some(target), change)
         };
-        if let Some(authorized) = evaluate(&[])? {
+        let has_no_policy = target.bucket.is_private()
+            && self.context.identity.caller().is_some_and(Caller::is_root)
+            && self.context.permissions.sessions.is_empty();
+        if (has_no_policy || self.context.operation != "CompleteMultipartUpload")
+            && let Some(authorized) = evaluate(&[])?
+        {
             return Ok(Some(authorized));
         }
         let id = self.context.request.parameter("uploadId");
-        let (Some(key), Some(Ok(id))) = (target.key, id.map(str::parse)) else { return Ok(None) };
+        let (Some(key), Some(Ok(id))) = (target.key, id.map(str::parse)) else { return evaluate(&[]) };
         let bucket = target.bucket.bucket().record.id;
         match self.service.store.uploads().creation_headers(bucket, key, &id).await? {
+            // An ended upload no longer has its long tags, so a repetition is also tried without attributes.
+            Some(headers) if headers.iter().any(|(_, value)| value.is_empty()) => {
+                Ok(evaluate(&headers)?.or(evaluate(&[])?))
+            }
             Some(headers) => evaluate(&headers),
             // An upload that was open during the upgrade goes on under the rule of its release.
             None => self.evaluate(permission, Some(target), change),

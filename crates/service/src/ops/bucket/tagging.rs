@@ -5,6 +5,9 @@
 //! <https://docs.aws.amazon.com/AmazonS3/latest/API/API_DeleteBucketTagging.html>,
 //! <https://docs.aws.amazon.com/AmazonS3/latest/API/API_control_TagResource.html>).
 
+use std::cell::Cell;
+use std::collections::BTreeSet;
+
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::authorization::RequestedChange;
@@ -27,13 +30,43 @@ pub async fn get(call: &OperationContext<'_>, bucket: &BucketName) -> Result<Tag
 
 /// Replaces the tags of a bucket.
 pub async fn put(call: &OperationContext<'_>, bucket: &BucketName, tags: Tags) -> Result<(), Error> {
-    let tags = BucketTags(tags);
-    call.configure(bucket, |row| row.configure(&tags)).await
+    replace(call, bucket, &tags).await
 }
 
 /// Deletes the tags of a bucket.
 pub async fn delete(call: &OperationContext<'_>, bucket: &BucketName) -> Result<(), Error> {
-    call.configure(bucket, |row| row.forget::<BucketTags>()).await
+    replace(call, bucket, &Tags::new()).await
+}
+
+/// Replaces all tags. TagResource has the same action, so a policy that protects a tag there must see its key here.
+async fn replace(call: &OperationContext<'_>, bucket: &BucketName, new: &Tags) -> Result<(), Error> {
+    let mut old = list(call, bucket).await?;
+    loop {
+        let keys: BTreeSet<&str> = old.iter().chain(new).map(|(key, _)| key.as_str()).collect();
+        require_tags(call, new, &Vec::from_iter(keys)).await?;
+        let overtaking = Cell::new(None);
+        let write = |row: &mut records::Bucket| {
+            let current = tags_of(row)?;
+            if current != old {
+                overtaking.set(Some(current));
+                return Err(Error::new(ErrorCode::ConditionalRequestConflict));
+            }
+            set_tags(row, new.clone());
+            Ok(())
+        };
+        let written = call.try_configure(bucket, write).await;
+        let Some(current) = overtaking.take() else { return written };
+        old = current;
+    }
+}
+
+async fn require_tags(
+    call: &OperationContext<'_>,
+    tags: &[(String, String)],
+    tag_keys: &[&str],
+) -> Result<(), Error> {
+    let required = required_permissions(&call.operation_request, call.context.request);
+    call.require(&required, RequestedChange { tags, tag_keys, ..RequestedChange::default() }).await.map(drop)
 }
 
 /// Returns the tags of a bucket. The list is empty if it has none.
@@ -43,7 +76,8 @@ pub async fn list(call: &OperationContext<'_>, bucket: &BucketName) -> Result<Ta
 
 /// Adds tags to those of a bucket. A tag replaces the one with the same key.
 pub async fn add(call: &OperationContext<'_>, bucket: &BucketName, added: &Tags) -> Result<(), Error> {
-    change(call, bucket, added, |mut tags| {
+    require_tags(call, added, &[]).await?;
+    change(call, bucket, |mut tags| {
         tags.retain(|(key, _)| added.iter().all(|(other, _)| other != key));
         tags.extend_from_slice(added);
         Ok(checked(tags, BUCKET_TAGS_MAX)?)
@@ -53,31 +87,31 @@ pub async fn add(call: &OperationContext<'_>, bucket: &BucketName, added: &Tags)
 
 /// Removes the tags with these keys. Unknown keys are ignored.
 pub async fn remove(call: &OperationContext<'_>, bucket: &BucketName, keys: &[&str]) -> Result<(), Error> {
-    let removed: Tags = keys.iter().map(|key| ((*key).to_owned(), String::new())).collect();
-    change(call, bucket, &removed, |mut tags| {
+    require_tags(call, &[], keys).await?;
+    change(call, bucket, |mut tags| {
         tags.retain(|(key, _)| !keys.contains(&key.as_str()));
         Ok(tags)
     })
     .await
 }
 
-/// Changes the tags in one commit, so that two requests at once do not lose tags. Conditions of policies read `named`.
+/// Changes the tags in one commit, so that two requests at once do not lose tags.
 async fn change(
     call: &OperationContext<'_>,
     bucket: &BucketName,
-    named: &Tags,
+
     change: impl Fn(Tags) -> Result<Tags, Error>,
 ) -> Result<(), Error> {
-    let permissions = required_permissions(&call.operation_request, call.context.request);
-    call.require(&permissions, RequestedChange { tags: named, ..RequestedChange::default() }).await?;
     call.try_configure(bucket, |row| {
-        match change(tags_of(row)?)? {
-            none if none.is_empty() => row.forget::<BucketTags>(),
-            tags => row.configure(&BucketTags(tags)),
-        }
+        let tags = change(tags_of(row)?)?;
+        set_tags(row, tags);
         Ok(())
     })
     .await
+}
+
+fn set_tags(row: &mut records::Bucket, tags: Tags) {
+    if tags.is_empty() { row.forget::<BucketTags>() } else { row.configure(&BucketTags(tags)) }
 }
 
 /// Returns the tags in a bucket row.

@@ -204,7 +204,7 @@ impl FileLayer<'_> {
         let tags = if let FileAccess::Copy(_, _, source) = access { source.tags } else { &[] };
         match is_required {
             true => authorizer
-                .require(&[permission], RequestedChange { is_new, tags, of_body: None })
+                .require(&[permission], RequestedChange { is_new, tags, ..RequestedChange::default() })
                 .await
                 .map(|_| true),
             false => authorizer.is_allowed(&permission).await,

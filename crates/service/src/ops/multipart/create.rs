@@ -87,7 +87,7 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
     let detailed = DetailedUpload {
         upload,
         predecessor: Some(predecessor),
-        headers: creation_headers(call.context.request),
+        headers: creation_headers(call.context.request, call.service.clock.now()),
     };
     call.store().uploads().create_detailed(&bucket, &detailed).await?;
     let upload = detailed.upload;

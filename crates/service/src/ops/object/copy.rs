@@ -190,13 +190,16 @@ pub(super) async fn authorize_tags(
     if !input.replace_tags && !input.attributes.tags.is_empty() && !call.follows_minio(&input.bucket) {
         let write =
             RequiredPermission::new(Operation::PutObject.action(), Some(&input.bucket), Some(&input.key));
-        call.require(&[write], RequestedChange { tags: &source.body.tags, is_new: true, of_body: None })
-            .await?;
+        call.require(
+            &[write],
+            RequestedChange { tags: &source.body.tags, is_new: true, ..RequestedChange::default() },
+        )
+        .await?;
     }
     let Some((read, set)) = input.plan(source).tag_operations() else { return Ok(()) };
     call.require(&[input.source.name.permission(read)], RequestedChange::default()).await?;
     let set = RequiredPermission::new(set.action(), Some(&input.bucket), Some(&input.key));
-    let change = RequestedChange { tags: &source.body.tags, is_new: true, of_body: None };
+    let change = RequestedChange { tags: &source.body.tags, is_new: true, ..RequestedChange::default() };
     call.require(&[set], change).await.map(drop)
 }
 

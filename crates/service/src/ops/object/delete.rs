@@ -59,7 +59,7 @@ pub(super) async fn delete_object(
         }
         return Ok(outcome);
     };
-    let may_bypass = call.may_bypass_governance(&input.name, input.bypass_governance).await?;
+    let may_bypass = call.may_bypass_governance(&input.name, input.bypass_governance, None).await?;
     let now = call.service.clock.now();
     let cause = call.cause();
     let check_current = |current: Option<&crate::store::records::Object>| {

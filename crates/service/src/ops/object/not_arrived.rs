@@ -262,7 +262,7 @@ pub(super) async fn delete(
         (None, Versioning::Suspended) => Some(VersionId::NULL),
         (None, Versioning::Enabled) => return Ok(elsewhere),
     };
-    let may_bypass = call.may_bypass_governance(name, input.bypass_governance).await?;
+    let may_bypass = call.may_bypass_governance(name, input.bypass_governance, None).await?;
     if let Some(here) = here.filter(|_| name.version.is_some()) {
         check_deletable(&here.record, call.service.clock.now(), may_bypass)?;
     }

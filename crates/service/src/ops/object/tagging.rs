@@ -33,7 +33,8 @@ pub async fn put(
     let authorize = async || {
         let permissions =
             required_permissions::required_permissions(&call.operation_request, call.context.request);
-        call.require(&permissions, RequestedChange { tags, is_new: false, of_body: None }).await
+        call.require(&permissions, RequestedChange { tags, is_new: false, ..RequestedChange::default() })
+            .await
     };
     // Such a caller learns that an object is missing without the permission to list the bucket.
     if call.follows_minio(&name.bucket) {

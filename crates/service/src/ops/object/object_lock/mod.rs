@@ -70,16 +70,17 @@ impl OperationContext<'_> {
     }
 
     /// Returns whether governance retention is bypassed: the request specifies it, and the caller has the
-    /// permission.
+    /// permission. `new` is the retention that the request sets.
     pub(super) async fn may_bypass_governance(
         &self,
         name: &ObjectRef,
         requested: bool,
+        new: Option<Retention>,
     ) -> Result<bool, Error> {
         let permission =
             RequiredPermission::new("s3:BypassGovernanceRetention", Some(&name.bucket), Some(&name.key));
         let permission = permission.of_version(name.version);
-        Ok(requested && self.is_allowed(&permission).await?)
+        Ok(requested && Box::pin(self.is_allowed_with(&permission, new)).await?)
     }
 }
 

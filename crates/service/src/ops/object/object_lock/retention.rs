@@ -39,7 +39,7 @@ pub async fn put(
 ) -> Result<(), Error> {
     call.set_attribute(name, RequestedAttribute::Retention(retention), async |bucket, object| {
         call.require_object_lock(bucket)?;
-        let may_bypass = call.may_bypass_governance(name, bypass_governance).await?;
+        let may_bypass = call.may_bypass_governance(name, bypass_governance, retention).await?;
         let body = &mut object.record.body;
         if let Some(retention) = retention {
             call.check_future(retention)?;
