@@ -25,6 +25,12 @@ impl Store {
         UploadId::from_bytes(self.random_bytes())
     }
 
+    /// Returns an upload id that begins with the time, so that the uploads of a key are listed in the order of their creation.
+    #[doc(hidden)]
+    pub fn new_ordered_upload_id(&self) -> UploadId {
+        UploadId::from_bytes(*self.new_inline_id().as_bytes())
+    }
+
     pub(super) fn new_blob_id(&self) -> BlobId {
         BlobId::from_bytes(self.random_bytes())
     }

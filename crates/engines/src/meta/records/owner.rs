@@ -52,7 +52,7 @@ impl Record for BlobOwner {
     }
 }
 
-/// First bytes of the upload id of an append. Those of real uploads are random.
+/// First bytes of the upload id of an append. Those of real uploads are a time, or random.
 const APPEND: [u8; 6] = *b"append";
 
 impl BlobOwner {

@@ -262,6 +262,15 @@ impl Pipeline {
         self.run(admitted, request, &route, payload, body).await
     }
 
+    fn admit<'a>(
+        &'a self,
+        request: &'a Request<'a>,
+        route: Option<&'a Route>,
+        log: &'a mut RequestLog,
+    ) -> impl Future<Output = Result<(Admitted<'a>, PayloadVerification), Error>> {
+        self.gateway.admit(Entrance::S3, request, route, HeadSignature, log)
+    }
+
     fn dialect(&self, request: &Request<'_>) -> Dialect {
         Dialect::of(request, self.service.is_like_minio())
     }
@@ -311,14 +320,22 @@ impl FrontEnd for Pipeline {
         if let Some(name) = host(request).and_then(name_below_localhost) {
             log.has_local_bucket_host = Box::pin(local_host::names_bucket(self, &name, request, log)).await?;
         }
-        let route = &self.route(request, log.has_local_bucket_host)?;
+        let route = &match self.route(request, log.has_local_bucket_host) {
+            // A URL that was altered after signing gets the error of its signature, which shows the path as it has arrived.
+            Err(error)
+                if error.code == ErrorCode::InvalidBucketName && request.query.has("X-Amz-Signature") =>
+            {
+                Box::pin(self.admit(request, None, log)).await?;
+                return Err(error);
+            }
+            route => route?,
+        };
         match route.operation {
             Operation::PostObject => Box::pin(post_object::upload(self, request, route, body, log)).await,
             Operation::Iam => Box::pin(iam::serve(self, request, body, log)).await,
             Operation::Preflight => Box::pin(self.preflight(request, route, log)).await,
             _ => {
-                let (admitted, payload) =
-                    self.gateway.admit(Entrance::S3, request, Some(route), HeadSignature, log).await?;
+                let (admitted, payload) = self.admit(request, Some(route), log).await?;
                 match request.has(VIA_HEADER) {
                     _ if route.operation == Operation::GetBucketReplication
                         && request.query.has("replication-metrics") =>

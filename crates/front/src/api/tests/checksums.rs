@@ -141,6 +141,29 @@ async fn digests_of_parts_are_disregarded_with_their_type_if_the_upload_has_no_a
 }
 
 #[actix_rt::test]
+async fn an_upload_without_an_algorithm_verifies_a_composite_checksum() {
+    let (server, crc) = (Server::with_bucket().await, ChecksumAlgorithm::Crc32c);
+    let upload = format!(
+        "/bkt/k?uploadId={}",
+        server.send("POST", "/bkt/k?uploads", &[], b"").await.element("UploadId")
+    );
+    let part = server
+        .send("PUT", &format!("{upload}&partNumber=1"), &[(crc.header(), &*sum(crc, b"hello"))], b"hello")
+        .await;
+    let etag = part.header("etag").unwrap();
+    let parts = format!(
+        "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part></CompleteMultipartUpload>"
+    );
+    let complete =
+        async |value: &str| server.send("POST", &upload, &[(crc.header(), value)], parts.as_bytes()).await;
+    assert_eq!(complete(&format!("{}-1", sum(crc, b"other"))).await.error(), (400, "BadDigest".to_owned()));
+    for _ in 0..2 {
+        let done = complete(&format!("{}-1", sum(crc, of(crc, b"hello").value()))).await;
+        assert_eq!(done.element("ChecksumCRC64NVME"), sum(ChecksumAlgorithm::Crc64Nvme, b"hello"));
+    }
+}
+
+#[actix_rt::test]
 async fn the_longest_list_of_parts_can_have_the_longest_checksums() {
     let server = Server::with_bucket().await;
     let created = create(&server, ChecksumAlgorithm::Sha512, "COMPOSITE").await;

@@ -147,3 +147,15 @@ async fn simultaneous_completions_get_the_same_reply() {
         }
     }
 }
+
+#[actix_rt::test]
+async fn the_uploads_of_a_key_are_listed_oldest_first() {
+    let server = Server::with_bucket().await;
+    let mut ids = Vec::new();
+    for _ in 0..8 {
+        ids.push(server.send("POST", "/bkt/k?uploads", &[], b"").await.element("UploadId"));
+        crate::sys::timer::sleep(std::time::Duration::from_millis(2)).await;
+    }
+    let listing = server.send("GET", "/bkt?uploads", &[], b"").await;
+    assert!(ids.iter().map(|id| listing.text().find(&format!("<UploadId>{id}")).unwrap()).is_sorted());
+}

@@ -108,6 +108,7 @@ async fn a_form_refuses_fields_that_it_would_drop() {
     for (name, value, status) in [
         ("if-none-match", "*", 501),
         ("x-amz-write-offset-bytes", "5", 400),
+        ("content-range", "bytes */9", 400),
         ("x-amz-expected-bucket-owner", "111122223333", 403),
     ] {
         let (conditions, fields) =
@@ -295,4 +296,46 @@ async fn a_policy_reads_the_values_that_take_effect() {
             "{key}"
         );
     }
+}
+
+#[actix_rt::test]
+async fn a_deny_covers_open_uploads_and_replaced_tags() {
+    let server = Server::with_bucket().await;
+    let tag = async |key: &str| {
+        let body = format!("<Tagging><TagSet><Tag><Key>{key}</Key><Value>1</Value></Tag></TagSet></Tagging>");
+        server.send("PUT", "/bkt?tagging", &[], body.as_bytes()).await.status
+    };
+    assert_eq!(tag("owner").await, 204);
+    let long = format!("owner=bob&a={0}&b={0}", "%E6%97%A5".repeat(250));
+    let id =
+        server.send("POST", "/bkt/k?uploads", &[("x-amz-tagging", &long)], b"").await.element("UploadId");
+    let part = server.send("PUT", &format!("/bkt/k?uploadId={id}&partNumber=1"), &[], b"x").await;
+    let policy = br#"{"Version":"2012-10-17","Statement":[
+        {"Effect":"Deny","Principal":"*","Action":"s3:PutObject","Resource":"arn:aws:s3:::bkt/*",
+         "Condition":{"StringEquals":{"s3:RequestObjectTag/owner":"bob"}}},
+        {"Effect":"Deny","Principal":"*","Action":"s3:PutBucketTagging","Resource":"arn:aws:s3:::bkt",
+         "Condition":{"ForAnyValue:StringEquals":{"aws:TagKeys":"owner"}}}]}"#;
+    assert_eq!(server.send("PUT", "/bkt?policy", &[], policy).await.status, 204);
+    assert_eq!([tag("owner").await, tag("colour").await], [403, 403]);
+    assert_eq!(server.send("DELETE", "/bkt?tagging", &[], b"").await.status, 403);
+    let etag = part.header("etag").unwrap();
+    let parts = format!(
+        "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part></CompleteMultipartUpload>"
+    );
+    assert_eq!(
+        server.send("POST", &format!("/bkt/k?uploadId={id}"), &[], parts.as_bytes()).await.status,
+        403
+    );
+}
+
+#[actix_rt::test]
+async fn the_signature_of_a_url_is_checked_before_the_name_of_its_bucket() {
+    let (server, head) = (Server::with_bucket().await, Head::new("GET", "/bkt/k", &[]));
+    let query = sign::presign(&credentials(), &head.head(), Duration::from_secs(60), SystemClock.now());
+    let altered = server.raw("GET", &format!("/%2Fbkt/k?{query}"), &[("host", HOST)], b"").await;
+    assert_eq!(altered.error(), (403, "SignatureDoesNotMatch".to_owned()));
+    assert_eq!(
+        server.presigned("GET", "/No_Bucket/k", &[], b"").await.error(),
+        (400, "InvalidBucketName".to_owned())
+    );
 }

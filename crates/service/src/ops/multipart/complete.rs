@@ -88,7 +88,7 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     }
     check_order(&input.parts)?;
     let sent = SentChecksums::read(call, input, bucket.record.id, &id).await?;
-    let input = &*sent.without_disregarded_type(input);
+    let input = &*sent.without_disregarded(input);
     let plan =
         |upload: &Upload, parts: &[Part]| plan_completion(input, upload, &sent.applied_to(input, parts)?);
     let elsewhere = call.current_elsewhere(&bucket, (&target.bucket, &target.key), &input.conditions).await?;
@@ -164,11 +164,23 @@ fn check_repetition(input: &Input, done: &CommittedObject) -> Result<(), Error> 
         return Err(Error { message: "The upload was already completed with other parts.".into(), ..error });
     }
     // A type without a checksum says nothing about the content.
-    input.checksum.as_ref().map_or(Ok(()), |_| check_checksum(input, done.checksum.as_ref()))
+    let is_composite = done.checksum.as_ref().is_some_and(|done| done.kind == ChecksumType::Composite);
+    match input.checksum.is_none() || !is_composite && composite_checksum(input).is_some() {
+        true => Ok(()),
+        false => check_checksum(input, done.checksum.as_ref()),
+    }
+}
+
+/// Returns algorithm and digest, if the checksum of a completion ends with a number of parts. AWS accepts that also if the
+/// upload has no algorithm.
+pub(super) fn composite_checksum(input: &Input) -> Option<(ChecksumAlgorithm, &str)> {
+    let (algorithm, text) = input.checksum.as_ref()?;
+    let (digest, parts) = text.split_once('-')?;
+    parts.parse::<u16>().is_ok().then_some((*algorithm, digest))
 }
 
 /// Iterates over the parts of a request. It can list a part several times if the part was uploaded again; the last entry counts.
-fn listed_parts(input: &Input) -> impl Iterator<Item = &CompletedPart> {
+pub(super) fn listed_parts(input: &Input) -> impl Iterator<Item = &CompletedPart> {
     input.parts.chunk_by(|one, next| one.number == next.number).filter_map(<[_]>::last)
 }
 

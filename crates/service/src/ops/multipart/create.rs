@@ -105,7 +105,7 @@ async fn upload_id(
 ) -> Result<(UploadId, Option<Upload>), Error> {
     let cause = call.cause();
     let Some(original) = cause.original().filter(|original| original.is_import) else {
-        return Ok((call.store().new_upload_id(), None));
+        return Ok((call.store().new_ordered_upload_id(), None));
     };
     let name = format!("{}/{}/{original}", bucket.record.id.0, key.as_str());
     let id = UploadId::from_bytes(XxHash3_128::oneshot(name.as_bytes()).to_be_bytes());

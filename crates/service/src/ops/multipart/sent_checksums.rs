@@ -5,8 +5,10 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 
 use super::complete::Input;
+use super::complete::composite_checksum;
 use super::complete::invalid_part;
 use super::complete::is_digest;
+use super::complete::listed_parts;
 use crate::base::BucketId;
 use crate::base::UploadId;
 use crate::ops::Error;
@@ -14,6 +16,7 @@ use crate::ops::OperationContext;
 use crate::s3::checksum::Checksum;
 use crate::s3::checksum::ChecksumAlgorithm;
 use crate::s3::checksum::ChecksumType;
+use crate::s3::checksum::ObjectChecksum;
 use crate::s3::etag::ETag;
 use crate::store::records::Part;
 
@@ -47,12 +50,27 @@ impl SentChecksums {
         ))
     }
 
-    /// Returns the completion without its checksum type if parts were sent with SHA digests. The object does not keep those.
-    pub(super) fn without_disregarded_type<'a>(&self, input: &'a Input) -> Cow<'a, Input> {
+    /// Returns the completion without a correct composite checksum, and without its type if parts were sent with SHA digests. The object keeps neither.
+    pub(super) fn without_disregarded<'a>(&self, input: &'a Input) -> Cow<'a, Input> {
+        if self.matches_composite(input) == Some(true) {
+            return Cow::Owned(Input { checksum: None, checksum_type: None, ..input.clone() });
+        }
         match self.0.values().any(is_digest) {
             true => Cow::Owned(Input { checksum_type: None, ..input.clone() }),
             false => Cow::Borrowed(input),
         }
+    }
+
+    /// Compares the composite checksum of a completion with that of its parts, if both are known.
+    fn matches_composite(&self, input: &Input) -> Option<bool> {
+        let (algorithm, digest) = composite_checksum(input)?;
+        // A composite checksum does not depend on the sizes.
+        let sent = listed_parts(input).map(|part| {
+            Some((self.0.get(&(part.number.try_into().ok()?, part.etag.parse::<ETag>().ok()?.md5()))?, 0))
+        });
+        let computed =
+            ObjectChecksum::of_parts(algorithm, ChecksumType::Composite, &sent.collect::<Option<Vec<_>>>()?)?;
+        Some(computed.checksum.to_base64() == digest)
     }
 
     /// Compares the checksums that a completion lists with the sent ones. Returns the parts, with their sent checksums if the

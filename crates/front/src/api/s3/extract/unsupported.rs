@@ -114,15 +114,24 @@ const fn takes_conditions(operation: Operation) -> bool {
 
 /// Refuses a `Content-Range` which says that the body is only a part of the object.
 fn refuse_partial_range(request: &Request<'_>, range: &str) -> Result<(), Error> {
-    let (span, size) = range.split_once('/').unwrap_or((range, ""));
-    let (first, last) = span.split_once('-').unwrap_or((span, ""));
-    let number = |text: &str| match text.trim_matches(|c: char| !c.is_ascii_digit()).parse::<u64>() {
+    let lengths = [request.text("content-length")?, request.text("x-amz-decoded-content-length")?];
+    check_whole_range(range, lengths.into_iter().flatten().filter_map(number).min())
+}
+
+/// Returns the number in a text. One that is too large is the maximum.
+fn number(text: &str) -> Option<u64> {
+    match text.trim_matches(|c: char| !c.is_ascii_digit()).parse::<u64>() {
         Err(error) if *error.kind() == IntErrorKind::PosOverflow => Some(u64::MAX),
         parsed => parsed.ok(),
-    };
-    let lengths = [request.text("content-length")?, request.text("x-amz-decoded-content-length")?];
+    }
+}
+
+/// Checks that a `Content-Range` describes a whole object, for content of at most this length.
+pub(in crate::api::s3) fn check_whole_range(range: &str, length: Option<u64>) -> Result<(), Error> {
+    let (span, size) = range.split_once('/').unwrap_or((range, ""));
+    let (first, last) = span.split_once('-').unwrap_or((span, ""));
     let end = number(last).map(|last| last.saturating_add(1));
-    let sent = lengths.into_iter().flatten().filter_map(number).chain(end).min().unwrap_or(0);
+    let sent = length.into_iter().chain(end).min().unwrap_or(0);
     if number(first).is_none_or(|first| first == 0) && sent >= number(size).unwrap_or(0) {
         return Ok(());
     }

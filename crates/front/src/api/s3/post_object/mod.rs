@@ -22,6 +22,7 @@ use super::pipeline::Pipeline;
 use super::route::key_too_long;
 use crate::api::minio::extensions;
 use crate::api::s3::dialect::Dialect;
+use crate::api::s3::extract::unsupported::check_whole_range;
 use crate::api::s3::extract::unsupported::refuse_unsupported;
 use crate::api::s3::extract::unsupported::refuse_unsupported_fields;
 use crate::auth::AuthenticatedForm;
@@ -106,8 +107,12 @@ pub async fn upload(
         algorithm: None,
     };
     let post_reply = PostReply::new(&request.url(&admitted.client()), &input);
+    // The header may describe the whole form instead of its file.
+    let length = request.text("content-length")?;
+    let header = request.text("content-range")?.filter(|range| range.rsplit('/').next() != length);
+    let range = form.get("content-range").or(header).map(str::to_owned);
     let mut body =
-        Upload { file, form: authenticated, received: 0, expected_digests: expected_digests(&form)? };
+        Upload { file, range, form: authenticated, received: 0, expected_digests: expected_digests(&form)? };
     let output = put::run(&call, input, &mut body).await;
     request_body.set_form_progress(body.received, body.file.has_ended());
     match output {
@@ -248,12 +253,25 @@ fn expected_digests(form: &PostForm) -> Result<ExpectedDigests, Error> {
 /// File of the form. Its length is checked against the policy.
 struct Upload {
     file: FormFile,
+    /// `Content-Range`, which must describe the whole file.
+    range: Option<String>,
     form: AuthenticatedForm,
     received: u64,
     expected_digests: ExpectedDigests,
 }
 
 impl Upload {
+    fn check_end(&self) -> Result<(), BodyError> {
+        self.check_length()?;
+        let checked =
+            self.range.as_deref().map_or(Ok(()), |range| check_whole_range(range, Some(self.received)));
+        checked.map_err(|error| BodyError {
+            code: error.code,
+            message: "The file is shorter than its Content-Range.".into(),
+            extra: Vec::new(),
+        })
+    }
+
     fn check_length(&self) -> Result<(), BodyError> {
         self.form.check_length(self.received).map_err(|error| BodyError {
             code: error.code,
@@ -272,7 +290,7 @@ impl ByteSource for Upload {
                 Some(if too_long { self.check_length().map(|()| bytes) } else { Ok(bytes) })
             }
             Some(Err(error)) => Some(Err(error)),
-            None => self.check_length().err().map(Err),
+            None => self.check_end().err().map(Err),
         })
     }
 
