@@ -129,15 +129,19 @@ fn ask_server(config: &Config, listening: &[SocketAddr]) -> Option<(ServerState,
     let not_ready = client.text("/health/ready").filter(|(status, _)| *status != 200);
     let status = credentials.and_then(|credentials| {
         let mut client = AdminClient::local(reachable(address), config, Some(credentials)).ok()?;
-        client.get::<FullStatus>("/admin/v1/status").ok()
+        Some(client.get::<FullStatus>("/admin/v1/status"))
     });
-    let (status, protection) = status.map(|full| (full.status, full.protection)).unzip();
+    let (reasons, protection) = match status {
+        Some(Ok(full)) => (full.status.reasons, full.protection),
+        Some(Err(error)) => (vec![format!("the health of the server is unknown: {error:#}")], None),
+        None => (Vec::new(), None),
+    };
     let state = ServerState {
         not_ready: not_ready.map(|(_, reply)| reason(&reply)),
-        reasons: status.map(|status| status.reasons).unwrap_or_default(),
+        reasons,
         open_files_max: open_files.and_then(|number| Some(number.trim().parse::<f64>().ok()? as u64)),
     };
-    Some((state, protection.flatten().map(|protection| protection.pools)))
+    Some((state, protection.map(|protection| protection.pools)))
 }
 
 /// Returns the reason in the reply of a server that is not ready.

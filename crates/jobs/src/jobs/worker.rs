@@ -11,11 +11,14 @@ use std::future::Future;
 use std::pin::Pin;
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::Weak;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use std::time::Instant;
 
+use futures_util::future::join_all;
 use tokio::sync::watch;
+use tokio::task::JoinHandle;
 
 use super::control::JobControl;
 use super::registry::Command;
@@ -149,25 +152,20 @@ impl JobRunner {
                     Sharing::Shards => store.shard_lease(job.name()),
                 };
                 let state_writer = JobStateWriter::new(Arc::clone(&store), lease.is_some());
-                running.push(tasks.spawn_local(run(
+                let task = tasks.spawn_local(run(
                     job,
-                    control,
+                    Arc::clone(&control),
                     state_writer,
                     lease,
                     stopped.clone(),
                     delay,
-                )));
+                ));
+                running.push(report_panic(task, control, Arc::downgrade(&store)));
             }
             drop(store);
             // `start` waits for this message, so the receiver exists.
             let _ = ready.send(());
-            let all = tasks.run_until(async {
-                for task in running {
-                    // The panic of a job is already in the log. The other jobs continue.
-                    let _ = task.await;
-                }
-            });
-            runtime.block_on(all);
+            runtime.block_on(tasks.run_until(join_all(running)));
         })?;
         // After this, the registry contains every job. An error means that the thread has panicked.
         let _ = started.recv();
@@ -186,6 +184,16 @@ impl JobRunner {
         if let Some(thread) = self.thread.take() {
             let _ = thread.join();
         }
+    }
+}
+
+/// Waits for the task of a job. After a panic, the job stays failed, and the others continue.
+async fn report_panic(task: JoinHandle<()>, control: Arc<JobControl>, store: Weak<Store>) {
+    if task.await.is_err()
+        && let Some(store) = store.upgrade()
+    {
+        control.set_obstacle(Some("it has crashed, so restart the server; the log has the cause".to_owned()));
+        JobStateWriter::new(store, false).report(&control, true);
     }
 }
 
@@ -233,7 +241,7 @@ async fn run(
         let rest = control.finish_step(outcome, pause);
         state_writer.report(&control, is_running);
         if is_running {
-            state_writer.save(job.as_ref(), &control, rest > Duration::ZERO).await;
+            state_writer.save(job.as_ref(), &control, was_requested || rest > Duration::ZERO).await;
         }
         let until = timer::now() + rest;
         tokio::task::yield_now().await;
@@ -432,7 +440,7 @@ impl JobStateWriter {
         self.store.engines().note_job(control.name(), status.last_error.filter(|_| concerns_all));
     }
 
-    /// Saves the state if it has changed: settings at once, the cursor when the job sleeps and every
+    /// Saves the state if it has changed: settings at once, the cursor after a request, when the job sleeps, and every
     /// [`SAVE_INTERVAL`].
     async fn save(&mut self, job: &dyn Job, control: &JobControl, rests: bool) {
         let row = control.state_row(job.cursor());

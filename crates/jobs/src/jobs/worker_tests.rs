@@ -227,3 +227,32 @@ fn the_saved_state_does_not_undo_a_command() {
     control.restore(&saved);
     assert_eq!(settings(&control.state_row(Vec::new())), (7, true));
 }
+
+struct Crashing;
+
+impl Job for Crashing {
+    fn name(&self) -> &'static str {
+        "crashing"
+    }
+
+    fn pause(&self) -> Duration {
+        Duration::ZERO
+    }
+
+    fn step<'a>(&'a mut self, _: &'a JobControl) -> StepFuture<'a> {
+        std::panic::resume_unwind(Box::new(()))
+    }
+}
+
+#[tokio::test]
+async fn a_job_that_has_panicked_is_failed_while_the_others_run() {
+    let fixture = Fixture::new(1, 1);
+    let make = || -> Vec<Box<dyn Job>> { vec![Box::new(Walk::new(&Arc::default())), Box::new(Crashing)] };
+    let runner = JobRunner::start(Arc::clone(&fixture.store), Arc::new(SystemClock), make).unwrap();
+    let state = |name| runner.registry().list().into_iter().find(|job| job.name == name).unwrap().state;
+    while state("crashing") != State::Failed {
+        timer::sleep(Duration::from_millis(5)).await;
+    }
+    assert_eq!(state("walk"), State::Idle);
+    runner.stop();
+}
