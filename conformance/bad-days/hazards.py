@@ -3,6 +3,7 @@
 import datetime
 import glob
 import pathlib
+import re
 import shutil
 
 import checks
@@ -320,9 +321,11 @@ def appends(_: None) -> None:
         place.server.start()
         for key, count in (("long", 18), ("secret", 3), ("gap", 2), ("replaced", 1)):
             true(ask(place.client(), "GET", f"/photos/{key}")[1] == b"".join(pieces[:count]), key)
+        recovered = re.findall(r"recovered-\w+", ask(place.client(), "GET", "/")[1].decode())[0]
+        [(older, *_rest)] = place.client().list(recovered)
+        true(older.startswith("photos/replaced/") and ask(place.client(), "GET", f"/{recovered}/{older}")[1] == pieces[0], "the older version")
         place.server.stop()
-        said = place.type("holdall check --deep $VOLUMES", code=1)
-        true("2 × a part file that no row references" in said and "\n2 findings" in said, f"only the replaced part is left over: {said}")
+        place.type("holdall check --deep $VOLUMES")
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@ use std::collections::hash_map::Entry;
 
 use super::FoundBlob;
 use super::Rebuilt;
+use super::recovered::RecoveredBucket;
 use crate::server::Error;
 use holdall_core::base::BlobId;
 use holdall_core::base::BucketId;
@@ -22,6 +23,7 @@ use holdall_core::s3::name::BucketName;
 use holdall_core::s3::name::ObjectKey;
 use holdall_core::sys::clock::Clock as _;
 use holdall_core::sys::clock::SystemClock;
+use holdall_core::sys::entropy::SystemEntropy;
 use holdall_engines::meta::CommitError;
 use holdall_engines::meta::MetadataStore;
 use holdall_engines::meta::ReadLevel;
@@ -54,12 +56,13 @@ pub(super) struct RebuiltBucket {
 pub(super) struct RowBatch<'a> {
     pub(super) meta: &'a MetadataStore,
     pub(super) buckets: HashMap<BucketId, RebuiltBucket>,
+    pub(super) recovered: RecoveredBucket,
     copies: usize,
 }
 
 impl<'a> RowBatch<'a> {
     pub(super) fn new(meta: &'a MetadataStore, copies: usize) -> Self {
-        Self { meta, buckets: HashMap::new(), copies }
+        Self { meta, buckets: HashMap::new(), recovered: RecoveredBucket::new(&SystemEntropy), copies }
     }
 
     /// Writes the rows of these blobs.
@@ -74,6 +77,7 @@ impl<'a> RowBatch<'a> {
 
     fn commit_blobs(&mut self, blobs: Vec<FoundBlob>, rebuilt: &mut Rebuilt) -> Result<(), Error> {
         let mut newest: HashMap<RowKey, FoundBlob> = HashMap::with_capacity(blobs.len());
+        let mut transaction = Transaction::new();
         for found_blob in blobs {
             if !is_usable(&found_blob.owner) {
                 rebuilt.unknown_blobs += 1;
@@ -88,11 +92,10 @@ impl<'a> RowBatch<'a> {
                         true => place.insert(found_blob),
                         false => found_blob,
                     };
-                    count_superseded(&older.owner, older.blob, rebuilt);
+                    self.supersede(&mut transaction, older, rebuilt);
                 }
             }
         }
-        let mut transaction = Transaction::new();
         let mut opened = HashSet::new();
         for (row, found_blob) in newest {
             match found_blob.owner.part {
@@ -108,6 +111,17 @@ impl<'a> RowBatch<'a> {
             }
         }
         commit(self.meta, transaction)
+    }
+
+    /// Sets aside a blob whose row a newer one gets. A part that was uploaded again is no version, so it is left out.
+    fn supersede(&self, transaction: &mut Transaction, older: FoundBlob, rebuilt: &mut Rebuilt) {
+        if older.owner.part.is_some() {
+            return leave_out_part(&older.owner, older.blob, rebuilt);
+        }
+        let (bucket, row) = (older.owner.bucket_name.clone(), row_of(&older.owner));
+        self.add_blob_reference(transaction, &older, &row);
+        self.recovered.keep(transaction, &bucket, &row, &object_of(older));
+        rebuilt.superseded += 1;
     }
 
     fn record_bucket(&mut self, owner: &BlobOwner) {
@@ -139,11 +153,11 @@ impl<'a> RowBatch<'a> {
                 let Object { head, body } = &existing.record;
                 let Layout::Blob(other) = body.layout else { return Ok(()) };
                 if !is_newer(&found_blob, head.modified, other) {
-                    count_superseded(&found_blob.owner, found_blob.blob, rebuilt);
+                    self.supersede(transaction, found_blob, rebuilt);
                     return Ok(());
                 }
-                count_superseded(&found_blob.owner, other, rebuilt);
-                drop_blob(transaction, other, &row);
+                rebuilt.superseded += 1;
+                self.recovered.keep(transaction, &found_blob.owner.bucket_name, &row, &existing.record);
                 transaction.count(bucket, UsageDelta::new(0, size - head.size as i64));
                 rebuilt.bytes = rebuilt.bytes - head.size + found_blob.length;
             }
@@ -164,10 +178,10 @@ impl<'a> RowBatch<'a> {
         if let Some(existing) = self.meta.get::<Part>(&row, ReadLevel::Any)?.into_option() {
             let PartBody::Blob(other) = existing.record.body else { return Ok(()) };
             if !is_newer(&found_blob, existing.record.modified, other) {
-                count_superseded(&found_blob.owner, found_blob.blob, rebuilt);
+                leave_out_part(&found_blob.owner, found_blob.blob, rebuilt);
                 return Ok(());
             }
-            count_superseded(&found_blob.owner, other, rebuilt);
+            leave_out_part(&found_blob.owner, other, rebuilt);
             drop_blob(transaction, other, &row);
         }
         self.add_blob_reference(transaction, &found_blob, &row);
@@ -216,13 +230,13 @@ fn is_newer(found_blob: &FoundBlob, existing: Timestamp, blob: BlobId) -> bool {
     (found_blob.created, found_blob.blob) > (existing, blob)
 }
 
-fn count_superseded(owner: &BlobOwner, blob: BlobId, rebuilt: &mut Rebuilt) {
+fn leave_out_part(owner: &BlobOwner, blob: BlobId, rebuilt: &mut Rebuilt) {
     rebuilt.superseded += 1;
     rebuilt
-        .leave_out(|| format!("{blob}, an older version of {}/{}", owner.bucket_name, printable(&owner.key)));
+        .leave_out(|| format!("{blob}, a replaced part of {}/{}", owner.bucket_name, printable(&owner.key)));
 }
 
-pub(super) fn drop_blob(transaction: &mut Transaction, blob: BlobId, row: &RowKey) {
+fn drop_blob(transaction: &mut Transaction, blob: BlobId, row: &RowKey) {
     transaction.delete(keys::blobref(blob, row));
     transaction.delete(keys::repair(blob));
 }

@@ -6,7 +6,6 @@ use super::RebuildOptions;
 use super::Rebuilt;
 use super::RowBatch;
 use super::batch::commit;
-use super::batch::drop_blob;
 use crate::check::ProgressReporter;
 use crate::server::Error;
 use holdall_core::base::BlobId;
@@ -60,6 +59,14 @@ pub(super) fn run(
     progress.advance(1);
     finish.uploads(&dropped)?;
     progress.advance(1);
+    if let Some(creation) = finish.batch.recovered.creation(&config.s3.region) {
+        commit(finish.meta(), creation)?;
+        let name = finish.batch.recovered.name();
+        finish.rebuilt.left_out.insert(
+            0,
+            format!("older versions and the content of deleted buckets are in the new bucket {name}"),
+        );
+    }
     finish.count_repairs()?;
     progress.advance(1);
     Ok(())
@@ -111,19 +118,21 @@ impl Finish<'_, '_> {
         Ok(dropped)
     }
 
-    /// Deletes the objects of a deleted bucket.
+    /// Sets the objects of a deleted bucket aside.
     fn empty_bucket(&mut self, bucket: BucketId) -> Result<(), Error> {
         loop {
             let rows = self.meta().scan::<Object>(&keys::objects(bucket), None, PAGE)?;
             let mut transaction = Transaction::new();
             for (row, object) in &rows {
-                let Object { head, body } = &object.record;
-                if let Layout::Blob(blob) = body.layout {
-                    drop_blob(&mut transaction, blob, row);
-                }
+                self.batch.recovered.keep(
+                    &mut transaction,
+                    &self.batch.buckets[&bucket].name,
+                    row,
+                    &object.record,
+                );
                 transaction.delete(row.clone());
                 self.rebuilt.objects -= 1;
-                self.rebuilt.bytes -= head.size;
+                self.rebuilt.bytes -= object.record.head.size;
                 self.rebuilt.in_deleted_buckets += 1;
             }
             let is_last = rows.len() < PAGE;
@@ -149,7 +158,11 @@ impl Finish<'_, '_> {
                 let Some(bucket) = keys::bucket_of_upload(&row) else { continue };
                 let candidate = self.candidate(bucket, row, upload.record)?;
                 if dropped.contains(&bucket) {
-                    self.delete_upload(candidate)?;
+                    self.set_aside(candidate)?;
+                    continue;
+                }
+                // An upload that was set aside can appear again on a later page.
+                if !self.batch.buckets.contains_key(&bucket) {
                     continue;
                 }
                 if uploads_of_key.first().is_some_and(|first| !first.is_same_key(&candidate)) {
@@ -168,15 +181,14 @@ impl Finish<'_, '_> {
         Ok(Candidate { bucket, row, upload, parts })
     }
 
-    /// Deletes an upload of a deleted bucket.
-    fn delete_upload(&mut self, candidate: Candidate) -> Result<(), Error> {
+    /// Sets an upload of a deleted bucket aside.
+    fn set_aside(&self, candidate: Candidate) -> Result<(), Error> {
         let mut transaction = Transaction::new();
-        for (row, part) in &candidate.parts {
-            if let PartBody::Blob(blob) = part.record.body {
-                drop_blob(&mut transaction, blob, row);
-            }
-            transaction.delete(row.clone());
-        }
+        self.batch.recovered.keep_upload(
+            &mut transaction,
+            &self.batch.buckets[&candidate.bucket].name,
+            candidate.upload,
+        );
         transaction.delete(candidate.row);
         commit(self.meta(), transaction)
     }

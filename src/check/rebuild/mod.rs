@@ -7,12 +7,13 @@
 //!
 //! Invariants:
 //! - No part file is changed, and no metadata is deleted. Old metadata is moved to `meta.lost-<n>` after the new rows are complete and durable. If the rebuild is interrupted before that, nothing has changed and it can run again.
-//! - If several part files have the same key, the newest one wins. Part files do not record deletions, so recently deleted objects may come back.
+//! - If several part files have the same key, the newest one gets it, and the others go to a bucket of their own. Part files do not record deletions, so recently deleted objects may come back.
 //! - Transactions write all rows, including references, counters, and repair rows for blobs with missing copies.
 
 mod batch;
 mod finish;
 mod place;
+mod recovered;
 mod scan;
 
 use serde::Serialize;
@@ -54,7 +55,8 @@ pub(crate) const MISSING_SETTINGS: [&str; 8] = [
     "object locks: no object keeps its retention or its legal hold, so clients can delete it",
     "the trash: the objects in it come back into their buckets, unless a newer part file has the same key",
     "tags and ACLs of objects, the schedules of backups, and the standby",
-    "versions: each key gets only its newest part file, without a version id, even if a delete marker of any age hid it",
+    "versions: each key gets only its newest part file, without a version id, even if a delete marker of any age hid it; the \
+     older ones go to a new bucket recovered-…",
     "users, groups, roles, policies and access keys",
     "the compression setting of each bucket: set it again with `holdall bucket compression`; compressed objects stay readable",
 ];
@@ -84,7 +86,7 @@ pub struct Rebuilt {
     pub bytes: u64,
     /// Blobs that were replaced by a newer one with the same key.
     pub superseded: u64,
-    /// Objects that were skipped because their bucket was deleted and created again later.
+    /// Objects that were set aside because their bucket was deleted and created again later.
     pub in_deleted_buckets: u64,
     /// Uploads that are open again.
     pub open_uploads: u64,

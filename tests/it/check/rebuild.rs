@@ -127,9 +127,7 @@ fn a_rebuild_restores_all_objects_in_part_files() {
     assert!(plan.moved[0].1.exists());
 
     let report = check::run(server.config(), Options { deep: true, examples_max: 5 }, &NoProgress).unwrap();
-    let orphans = report.count(FindingKind::Orphan);
-    assert_eq!(orphans, rebuilt.superseded * 2, "{report:#?}");
-    assert_eq!(report.findings.len(), usize::from(orphans > 0), "{report:#?}");
+    assert!(report.is_clean(), "{report:#?}");
 
     server.resume();
     let client = server.client();
@@ -225,7 +223,7 @@ fn a_rebuild_restores_uploads_as_open_or_as_objects() {
 }
 
 #[test]
-fn a_rebuild_skips_deleted_buckets_and_queues_repairs() {
+fn a_rebuild_sets_deleted_buckets_aside_and_queues_repairs() {
     let mut server = server();
     let client = server.client_with_bucket("again");
     assert_eq!(client.put("/again/old", body(1, 40_000)).status, 200);
@@ -247,6 +245,8 @@ fn a_rebuild_skips_deleted_buckets_and_queues_repairs() {
     server.resume();
     let client = server.client();
     assert_eq!(client.get("/again/old").code(), "NoSuchKey");
+    let recovered = rebuilt.left_out[0].rsplit(' ').next().unwrap();
+    assert!(client.get(&format!("/{recovered}")).text().contains("<Key>again/old/"));
     assert!(client.get("/again/new").body == body(2, 50_000));
     server.stop();
 
