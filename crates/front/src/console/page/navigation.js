@@ -38,7 +38,8 @@ export function currentLink(name, [bucket, ...key]) {
 }
 
 /** How much of its space a place uses. @param {{ space: import('./places.js').Space }} properties */
-export function UsedSpace({ space: { bytes, quota } }) {
+export function UsedSpace({ space: { bytes, quota, unavailable } }) {
+  if (unavailable) return html`<div class="used"><small>${t('places.unavailable')}</small></div>`;
   if (quota === null) return html`<div class="used"><small>${t('places.used', { used: size(bytes) })}</small></div>`;
   return html`<div class=${bytes >= NEARLY_FULL * quota ? 'used full' : 'used'}>
     <${Progress} label=${t('places.space')} value=${bytes} max=${quota} />

@@ -6,7 +6,7 @@ import { session } from './session.js';
 import { t } from './text.js';
 
 /** @typedef {'read' | 'change'} Access */
-/** @typedef {{ bucket: string, bytes: number, quota: number | null }} Space */
+/** @typedef {{ bucket: string, bytes: number, quota: number | null, unavailable?: boolean }} Space */
 /** @typedef {{ id: string, bucket: string, key: string, access: Access, owner: string, owner_name: string | null, group: string | null }} Share */
 /** @typedef {Space & { name: string, access?: Access }} Team */
 

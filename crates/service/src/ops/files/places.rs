@@ -12,6 +12,7 @@ use super::names;
 use super::shares::ShareAccess;
 use crate::ops::Error;
 use crate::policy::RequiredPermission;
+use crate::s3::error_code::ErrorCode;
 use crate::store::sharing::is_folder;
 
 /// Buckets of policies that are examined.
@@ -25,6 +26,9 @@ pub struct FileSpace {
     access: ShareAccess,
     bytes: u64,
     quota: Option<u64>,
+    /// `true` if its database is unreachable, so that size and quota are unknown.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    unavailable: bool,
 }
 
 /// A file or folder that another person shares with the caller.
@@ -144,8 +148,23 @@ impl FileLayer<'_> {
         Ok(places)
     }
 
+    /// Returns `None` for the failure of one place among several databases. It must not close the other places.
+    pub(super) fn if_available<T>(&self, result: Result<T, Error>) -> Result<Option<T>, Error> {
+        match result {
+            Err(error)
+                if error.code == ErrorCode::ServiceUnavailable
+                    && self.store().engines().several_databases().is_some() =>
+            {
+                Ok(None)
+            }
+            result => result.map(Some),
+        }
+    }
+
     pub(super) async fn space(&self, bucket: &OpenBucket, access: ShareAccess) -> Result<FileSpace, Error> {
-        let usage = self.store().buckets().usage(bucket.id()).await?;
+        let usage =
+            self.if_available(self.store().buckets().usage(bucket.id()).await.map_err(Error::from))?;
+        let (unavailable, usage) = (usage.is_none(), usage.unwrap_or_default());
         let (bytes, quota) = (usage.bytes.max(0).unsigned_abs(), usage.quota.bytes);
         Ok(FileSpace {
             bucket: bucket.name.to_string(),
@@ -153,6 +172,7 @@ impl FileLayer<'_> {
             access,
             bytes,
             quota,
+            unavailable,
         })
     }
 

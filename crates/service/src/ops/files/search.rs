@@ -57,7 +57,7 @@ pub struct SearchQuery {
 pub struct SearchResults {
     entries: Vec<FileEntry>,
     total: u64,
-    /// `false` if the places have more than [`ROWS_MAX`] files.
+    /// `false` if the places have more than [`ROWS_MAX`] files, or if one is unavailable.
     complete: bool,
 }
 
@@ -156,7 +156,7 @@ impl Search {
 impl FileLayer<'_> {
     /// Searches one folder with its subfolders, or all places of the caller.
     pub async fn search(&self, query: &SearchQuery) -> Result<SearchResults, Error> {
-        let mut search = Search::new(query)?;
+        let (mut search, mut has_all_places) = (Search::new(query)?, true);
         if let Some(FolderName { bucket, folder }) = &query.within {
             let bucket = self.open(bucket).await?;
             check_folder(folder)?;
@@ -165,17 +165,8 @@ impl FileLayer<'_> {
         } else {
             for (bucket, key) in self.places().await?.roots() {
                 let Some(bucket) = self.find(&bucket).await? else { continue };
-                // The folders above a shared one are not the caller's.
-                let parent = names::split(&key).0;
-                if is_folder(&key) && self.allows(&bucket, FileAccess::ListAll(&key)).await? {
-                    self.search_folder(&mut search, &bucket, (parent, &key)).await?;
-                } else if !is_folder(&key)
-                    && self.allows(&bucket, FileAccess::Object(Operation::GetObject, &key)).await?
-                    && let Some(object) =
-                        self.store().objects().get(bucket.id(), &super::object_key(&key)?).await?
-                {
-                    search.visit(bucket.name.as_str(), (parent, &key), &object.record);
-                }
+                has_all_places &=
+                    self.if_available(self.search_place(&mut search, &bucket, &key).await)?.is_some();
             }
         }
         search.cut();
@@ -186,8 +177,22 @@ impl FileLayer<'_> {
         Ok(SearchResults {
             entries: entries.collect(),
             total: search.total,
-            complete: search.rows < ROWS_MAX,
+            complete: has_all_places && search.rows < ROWS_MAX,
         })
+    }
+
+    async fn search_place(&self, search: &mut Search, bucket: &OpenBucket, key: &str) -> Result<(), Error> {
+        // The folders above a shared one are not the caller's.
+        let parent = names::split(key).0;
+        if is_folder(key) && self.allows(bucket, FileAccess::ListAll(key)).await? {
+            self.search_folder(search, bucket, (parent, key)).await?;
+        } else if !is_folder(key)
+            && self.allows(bucket, FileAccess::Object(Operation::GetObject, key)).await?
+            && let Some(object) = self.store().objects().get(bucket.id(), &super::object_key(key)?).await?
+        {
+            search.visit(bucket.name.as_str(), (parent, key), &object.record);
+        }
+        Ok(())
     }
 
     /// Searches all keys in `folder`. The folders of `known` are no results.

@@ -180,7 +180,7 @@ impl Drive<'_> {
         list: PlaceList,
     ) -> Result<Vec<DriveEntry>, Error> {
         if list != PlaceList::Top || !at.is_person {
-            return self.mount_entries(self.mounts(places, list).await?).await;
+            return self.mount_entries(at, self.mounts(places, list).await?).await;
         }
         let mut lists = Vec::new();
         for (name, list) in LISTS {
@@ -191,9 +191,14 @@ impl Drive<'_> {
                     (has_some && !at.path.is_sync).then(|| self.random())
                 }
                 _ => {
-                    let entries = self.mount_entries(self.mounts(places, list).await?).await?;
-                    // If the list vanished with its last place, a sync client would delete it with all changes that it has not sent.
-                    (at.path.is_sync || !entries.is_empty()).then(|| etag_with("", &entries))
+                    let entries = self.mount_entries(at, self.mounts(places, list).await?).await;
+                    match self.files.if_available(entries)? {
+                        // If the list vanished with its last place, a sync client would delete it with all changes that it has not sent.
+                        Some(entries) => {
+                            (at.path.is_sync || !entries.is_empty()).then(|| etag_with("", &entries))
+                        }
+                        None => Some(self.random()),
+                    }
                 }
             };
             lists.extend(etag.map(|etag| DriveEntry { name: name.to_owned(), etag, ..list_entry(name) }));
@@ -201,9 +206,10 @@ impl Drive<'_> {
         Ok(lists)
     }
 
-    async fn mount_entries(&self, mounts: Vec<Mount>) -> Result<Vec<DriveEntry>, Error> {
+    /// Describes places. A sync client would act on a guess about one that is unavailable, so it gets the error instead.
+    async fn mount_entries(&self, at: &DriveLocation, mounts: Vec<Mount>) -> Result<Vec<DriveEntry>, Error> {
         let mut entries = Vec::new();
-        for Mount { name, path } in mounts {
+        for Mount { name, path, is_folder } in mounts {
             match self.stored_entry(&path).await {
                 Ok((entry, _)) => entries.push(DriveEntry { name, may_remove: false, ..entry }),
                 Err(error) if matches!(error.code, ErrorCode::NoSuchKey | ErrorCode::NoSuchBucket) => {}
@@ -211,7 +217,16 @@ impl Drive<'_> {
                 Err(error) if error.code.status() < 500 => {
                     entries.push(DriveEntry { etag: self.random(), name, ..list_entry(&path.bucket) })
                 }
-                Err(error) => return Err(error),
+                Err(error) if at.path.is_sync => return Err(error),
+                unavailable => {
+                    self.files.if_available(unavailable)?;
+                    entries.push(DriveEntry {
+                        etag: self.random(),
+                        name,
+                        is_folder,
+                        ..list_entry(&path.bucket)
+                    });
+                }
             }
         }
         Ok(entries)

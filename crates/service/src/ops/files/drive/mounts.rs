@@ -15,6 +15,7 @@ use crate::ops::files::names;
 use crate::ops::files::places::Places;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
+use crate::store::sharing::is_folder;
 
 /// The lists at the top of a person's drive.
 pub(super) const LISTS: [(&str, PlaceList); 3] = [
@@ -39,6 +40,7 @@ pub(super) fn shown_in_home(name: &str) -> String {
 pub(super) struct Mount {
     pub(super) name: String,
     pub(super) path: BucketPath,
+    pub(super) is_folder: bool,
 }
 
 impl Drive<'_> {
@@ -105,6 +107,7 @@ impl Drive<'_> {
             found.iter().map(|(name, bucket, key)| place_names::wanted(name, bucket, key)).collect();
         let mount = |((_, bucket, key), name): ((String, String, String), String)| Mount {
             name,
+            is_folder: is_folder(&key),
             path: BucketPath { bucket, stem: key.trim_end_matches('/').to_owned() },
         };
         Ok(found.into_iter().zip(self.names_of(list, &wanted).await?).map(mount).collect())
