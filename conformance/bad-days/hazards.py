@@ -102,6 +102,32 @@ def old_snapshot(_: None) -> None:
         equal((second.client().list("photos"), len(backup_ids(first))), ([], 2), "the standby, and the backups of both branches")
 
 
+@check("a trial on a copy of the volumes serves reads, and changes neither them nor the targets of the original")
+def trial_on_volumes(_: None) -> None:
+    with scratch() as (folder, ends):
+        first, second, copy = (Place(folder / name, ends) for name in ("first", "second", "copy"))
+        record = started(first)
+        record.put("kept", 100_000)
+        second.server.start()
+        first.type(f"holdall site add {second.admin_url}\nholdall backup create $BACKUP")
+        first.server.stop()
+        true("no volume" in copy.type("holdall serve --trial $VOLUMES", code=1), "empty directories")
+        first.type(f"cp -a $VOLUMES {copy.folder}")
+        true("no copy of the volume" in copy.type("holdall serve --trial disk1", code=1), "a part of the copy")
+        true("original" in copy.type(f"holdall serve --trial disk1 {first.volumes[1]}", code=1), "a copy beside an original")
+        copy.server.volumes.append("--trial")
+        copy.server.start()
+        equal([copy.client().request(method, "/photos/kept")[0] for method in ("PUT", "DELETE")], [403, 403], "changes")
+        for command in ("status", f"backup create {first.variables['BACKUP']} --take-over", "user create ann"):
+            true("trial" in copy.type(f"holdall {command}", code=1), command)
+        record.compare(copy.client)
+        first.server.start()
+        record.put("later", 100)
+        first.type("holdall backup create $BACKUP")
+        first.await_standby()
+        record.compare(second.client)
+
+
 def rescue(shared: bool) -> None:
     """Loses all parts, of which the backup has some and the standby the others."""
     with scratch() as (folder, ends):

@@ -48,7 +48,7 @@ const SAME_SIGNAL: Duration = Duration::from_secs(1);
 pub(super) struct ServeCommand {
     #[command(flatten)]
     settings: ServeArgs,
-    /// Open storage.engines read-only, to try a restored database or a standby: changes are refused, and no job runs
+    /// Serve only reads, to try a restored backup, a copy of the volumes or of the database, or its standby: changes are refused, and no job runs
     #[arg(long)]
     trial: bool,
     /// Start a server for tests: free ports, no syncs, and a directory in TMPDIR that is deleted at the end. When it is ready,

@@ -168,12 +168,11 @@ pub fn start_serving(config: &Config) -> Result<(RunningServer, StartupBanner), 
     start_with(config, EngineAccess::of(config))
 }
 
-/// Starts a server that changes nothing in its shared engines, and that accepts a copy of the database.
+/// Starts a server that refuses all changes and runs no job. It accepts a copy of a shared database.
 pub(crate) fn start_trial(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
+    storage::check_exists(config)?;
     if !config.storage.engines.are_distributed() {
-        return Err(Error::Other(
-            "--trial needs storage.engines; to try a copy of volumes, start a server on the copy".to_owned(),
-        ));
+        observe::check_trial(&config.storage.volumes)?;
     }
     // A trial can run beside the real server. It is only for the operator, so it sends no mail and offers no sign-in or sync.
     let config = Config {
@@ -209,9 +208,7 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
     let root =
         credentials::load_or_generate(&config.credentials, &credential_files, machine.entropy.as_ref())?;
     let (store, layout) = open_store(config, &opened, &root, &machine)?;
-    let store = Arc::new(
-        store.with_trash(config.recovery.trash).with_audited_deletes(config.recovery.audits_deletes),
-    );
+    let store = Arc::new(with_rules(store, config, access));
     let mut banner = StartupBanner::new(config, &opened, &root, addresses).with_layout(layout, &store)?;
     banner.webdav = pages.webdav_address;
     let is_stopping = Arc::new(AtomicBool::new(false));
@@ -315,6 +312,16 @@ impl RunningServer {
             handles.close();
         }
     }
+}
+
+fn with_rules(store: Store, config: &Config, access: EngineAccess) -> Store {
+    if access == EngineAccess::ReadOnly {
+        tracing::warn!("this server is a read-only trial: it refuses all changes, and runs no job");
+    }
+    store
+        .with_trash(config.recovery.trash)
+        .with_audited_deletes(config.recovery.audits_deletes)
+        .with_trial(access == EngineAccess::ReadOnly)
 }
 
 /// Watches the clock, records the default of the trash, and checks the fencing tokens.

@@ -11,9 +11,11 @@ use super::plan::ObservedDirectory;
 use super::plan::Plan;
 use holdall_core::sys::disk::Disk;
 use holdall_core::sys::disk::MINIO;
+use holdall_core::sys::disk::RealDisk;
 use holdall_core::sys::disk::danger_inside;
 use holdall_core::sys::disk::is_on_root;
 use holdall_core::sys::disk::minio_data_around;
+use holdall_core::sys::disk::resolve_links;
 use holdall_engines::volume::Roster;
 use holdall_engines::volume::Volume;
 use holdall_engines::volume::VolumeErrorKind;
@@ -36,11 +38,59 @@ pub(super) fn observe_all(disk: &Arc<dyn Disk>, given: &[PathBuf]) -> Result<Vec
         let paths: Vec<PathBuf> = members.map(|member| member.path.clone()).collect();
         for path in paths {
             if !observed.iter().any(|other| other.path == path) {
-                observed.push(observe(disk, &path, false)?);
+                let mut found = observe(disk, &path, false)?;
+                // The roster of an original says nothing about its copy.
+                if copy_of(&observed, &found).is_some() {
+                    found.roster = None;
+                }
+                observed.push(found);
             }
         }
     }
+    check_unmixed(&observed)?;
     Ok(observed)
+}
+
+/// Returns the given directory that is a copy of the volume in another one.
+fn copy_of<'a>(
+    observed: &'a [ObservedDirectory],
+    original: &ObservedDirectory,
+) -> Option<&'a ObservedDirectory> {
+    let mut same = observed
+        .iter()
+        .filter(|copy| copy.is_given && copy.state.is_volume() && copy.state == original.state);
+    same.find(|copy| resolve_links(&copy.path) != resolve_links(&original.path))
+}
+
+/// Refuses a trial on a copy of one volume and the original of another. A server accepts that, because a disk may have moved.
+pub(super) fn check_trial(given: &[PathBuf]) -> Result<(), Error> {
+    let disk: Arc<dyn Disk> = Arc::new(RealDisk);
+    let observed = observe_all(&disk, &Vec::from_iter(given.iter().map(|path| absolute_path(path))))?;
+    let Some(copy) =
+        observed.iter().filter(|found| !found.is_given).find_map(|original| copy_of(&observed, original))
+    else {
+        return Ok(());
+    };
+    let mut members = copy.roster.iter().flat_map(Roster::belonging);
+    match members.any(|member| observed.iter().any(|given| given.is_given && given.path == member.path)) {
+        true => Err(Error::Other(
+            "some of these volumes are copies, and others originals; a trial needs copies of all".to_owned(),
+        )),
+        false => Ok(()),
+    }
+}
+
+/// Refuses copies of some volumes together with the originals of others. The newer metadata would replace that of the other side.
+fn check_unmixed(observed: &[ObservedDirectory]) -> Result<(), Error> {
+    let mut found = observed.iter().filter(|found| !found.is_given && found.state.is_volume());
+    let copied = found.clone().find_map(|original| Some((copy_of(observed, original)?, original)));
+    let unnamed =
+        found.find(|found| !observed.iter().any(|given| given.is_given && given.state == found.state));
+    let (Some((copy, original)), Some(unnamed)) = (copied, unnamed) else { return Ok(()) };
+    let [copy, original, unnamed] = [copy, original, unnamed].map(|directory| directory.path.display());
+    Err(Error::Other(format!(
+        "{copy} is a copy of {original}, but no copy of the volume {unnamed} is given. Name that copy too. If {copy} has replaced {original}, unmount or rename the latter"
+    )))
 }
 
 /// Refuses a new deployment with a volume inside the data of a MinIO server. An existing deployment must still start there.

@@ -3,8 +3,6 @@
 
 use std::cell::RefCell;
 use std::path::Path;
-use std::path::PathBuf;
-use std::sync::Arc;
 
 use futures_util::future::join;
 
@@ -155,14 +153,7 @@ pub(crate) fn give_up_master_key(
     report: impl FnMut(LostItem),
 ) -> Result<(), Error> {
     let machine = system_machine()?;
-    let is_volume = |path: &PathBuf| {
-        holdall_engines::volume::Volume::open(Arc::new(holdall_core::sys::disk::RealDisk), path).is_ok()
-    };
-    if !config.storage.engines.are_distributed() && !config.storage.volumes.iter().any(is_volume) {
-        return Err(Error::Other(
-            "there is no volume in these directories; check that the disks are mounted".to_owned(),
-        ));
-    }
+    super::storage::check_exists(config)?;
     with_store(config, &machine, |store, opened| {
         let (files, runtime) = (opened.credential_files(), runtime()?);
         if runtime.block_on(store.engines().servers())?.iter().any(|server| server.is_running) {

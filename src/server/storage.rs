@@ -19,6 +19,7 @@ use holdall_core::crypto::MasterKey;
 use holdall_core::sys::clock::Clock;
 use holdall_core::sys::disk::RealDisk;
 use holdall_engines::meta::Databases;
+use holdall_engines::volume::Volume;
 use holdall_store::store;
 use holdall_store::store::Machine;
 use holdall_store::store::RemoteStorage;
@@ -55,6 +56,16 @@ impl EngineAccess {
     pub(super) const fn of(config: &Config) -> Self {
         if config.storage.strict { Self::Durable } else { Self::Relaxed }
     }
+}
+
+/// Refuses directories without a volume, for work that must not create a deployment.
+pub(super) fn check_exists(Config { storage, .. }: &Config) -> Result<(), Error> {
+    if storage.engines.are_distributed()
+        || storage.volumes.iter().any(|path| Volume::open(Arc::new(RealDisk), path).is_ok())
+    {
+        return Ok(());
+    }
+    Err(Error::Other("there is no volume in these directories; check that the disks are mounted".to_owned()))
 }
 
 /// Opens the storage of the configuration.
@@ -156,7 +167,7 @@ impl OpenedStorage {
                 store.engines().bind_engines(url).await?;
                 return Ok(engines.metadata.check_refusals()?);
             }
-            tracing::warn!("this server is a read-only trial: it refuses all changes, and runs no job");
+
             store
                 .engines()
                 .inspect_engines(url)

@@ -204,7 +204,8 @@ impl Error {
         matches!(self.kind, MetadataErrorKind::Refused(_) | MetadataErrorKind::Newer(_))
     }
 
-    pub(super) fn trial() -> Self {
+    #[doc(hidden)]
+    pub fn trial() -> Self {
         Self::new("commit", "", MetadataErrorKind::Trial)
     }
 

@@ -110,6 +110,14 @@ pub struct StoreHealth<'a> {
 }
 
 impl Store {
+    /// Makes the store refuse all changes.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn with_trial(mut self, is_trial: bool) -> Self {
+        self.rules.is_trial = is_trial;
+        self
+    }
+
     /// Returns the checks of readiness.
     #[doc(hidden)]
     pub const fn health(&self) -> StoreHealth<'_> {
@@ -124,7 +132,7 @@ impl Store {
     pub fn check_ready(&self) -> Result<(), Error> {
         self.health().check_readable()?;
         match self.engines().shared_engines() {
-            Some((database, _)) if database.is_read_only() => Err(Error::unavailable(TRIAL)),
+            _ if self.health().is_trial() => Err(Error::unavailable(TRIAL)),
             Some(_) if self.metadata.has_stopped() => Err(Error::unavailable(COMMITS_WAIT)),
             _ => self.health().check_majority().and_then(|()| self.parts.check_ready()),
         }
@@ -159,6 +167,7 @@ impl StoreHealth<'_> {
     pub fn write_refusal(self) -> Option<String> {
         let has_room = |()| if self.store.parts.has_room_for_rows() { Ok(()) } else { Err(Error::NoSpace) };
         match self.store.check_ready().and_then(has_room).err()? {
+            _ if self.is_trial() => Some(TRIAL.to_owned()),
             Error::NoSpace => Some("the disks are full; delete objects, or add a volume".to_owned()),
             error => {
                 Some(format!("{}; bring the failed volumes back, or see docs/recovery.md", reason(error)))
@@ -166,9 +175,10 @@ impl StoreHealth<'_> {
         }
     }
 
-    /// Returns whether the shared engines were opened read-only.
+    /// Returns whether the server is a read-only trial.
     pub fn is_trial(self) -> bool {
-        self.store.engines().shared_engines().is_some_and(|(database, _)| database.is_read_only())
+        self.store.rules.is_trial
+            || self.store.engines().shared_engines().is_some_and(|(database, _)| database.is_read_only())
     }
 
     /// Checks whether the metadata can be read, which is enough for listings and small objects.
@@ -190,7 +200,7 @@ impl StoreHealth<'_> {
     /// Checks whether a load balancer should send requests here. Commits to a shared database wait on all servers at once, so a
     /// server stays in service for its reads.
     pub fn check_serving(self) -> Result<(), Error> {
-        match self.store.is_shared() {
+        match self.store.is_shared() || self.is_trial() {
             true => self.check_readable().and_then(|()| self.store.parts.check_ready()),
             false => self.store.check_ready(),
         }

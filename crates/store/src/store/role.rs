@@ -54,6 +54,7 @@ impl RoleCache {
 
     /// Refuses a write early if the cached role is current and refuses it. Otherwise the commit decides.
     pub(in crate::store) fn check_current(&self, store: &Store) -> Result<(), Error> {
+        store.role().refuse_trial()?;
         self.get(store.metadata.bucket_generation()).map_or(Ok(()), |role| role.check_primary())
     }
 
@@ -114,8 +115,13 @@ impl RoleGuard<'_> {
         Ok(role)
     }
 
-    /// Refuses a change on a site that is not the primary.
-    pub(crate) async fn check_primary(self) -> Result<(), Error> {
+    fn refuse_trial(self) -> Result<(), Error> {
+        if self.store.rules.is_trial { Err(crate::meta::Error::trial().into()) } else { Ok(()) }
+    }
+
+    /// Refuses a change in a trial, and on a site that is not the primary. Work outside this store must ask before it begins.
+    pub async fn check_primary(self) -> Result<(), Error> {
+        self.refuse_trial()?;
         self.store.refresh().await?;
         self.current().await?.check_primary()
     }
@@ -140,6 +146,7 @@ impl RoleGuard<'_> {
 
     /// Refuses a transaction that the role of this site does not allow, or adds its rows to the queue of the standby.
     pub(in crate::store) async fn apply_role(self, transaction: &mut Transaction) -> Result<(), Error> {
+        self.refuse_trial()?;
         if !transaction.changed_rows().any(|row| CopyKind::Standby.selects(row)) {
             return Ok(());
         }

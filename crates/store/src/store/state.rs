@@ -119,6 +119,8 @@ pub(super) struct Rules {
     /// Storage classes whose objects belong on hard disks.
     pub(super) hdd_classes: Vec<String>,
     pub(super) audits_deletes: bool,
+    /// `true` if the store refuses all commits.
+    pub(super) is_trial: bool,
 }
 
 impl Commits {

@@ -93,6 +93,17 @@ pub(super) enum Operation {
 }
 
 impl Operation {
+    /// Returns whether the operation can change the deployment, its disks or a target.
+    pub(super) fn is_change(self) -> bool {
+        !matches!(
+            self,
+            Self::PreviewLifecycle
+                | Self::PreviewRestore
+                | Self::TestEventTarget
+                | Self::CheckReplicationTarget
+        ) && ENDPOINTS.iter().any(|endpoint| endpoint.operation == self && endpoint.method != "GET")
+    }
+
     /// Returns whether the operation needs no credentials. It then changes nothing and shows nothing about
     /// the stored data.
     pub(super) const fn is_public(self) -> bool {

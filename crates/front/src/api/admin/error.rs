@@ -123,7 +123,7 @@ impl From<store::Error> for AdminError {
         use store::Error as E;
         let kind = match &error {
             E::Unavailable { .. } | E::Overloaded | E::NoSpace => AdminErrorKind::Unavailable,
-            E::Metadata(error) if error.is_not_primary() => AdminErrorKind::Conflict,
+            E::Metadata(error) if error.is_not_primary() || error.is_trial() => AdminErrorKind::Conflict,
             E::Metadata(error) if error.may_pass() => AdminErrorKind::Unavailable,
             _ => AdminErrorKind::Internal,
         };

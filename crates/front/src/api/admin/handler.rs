@@ -118,6 +118,12 @@ impl<'a> AdminRequest<'a> {
     pub(super) async fn handle(&self) -> Result<HttpResponse, AdminError> {
         let permission = authorization::authorize(self).await?;
         self.check_parameters()?;
+        // Some commands change a disk or a target before their first commit.
+        if self.state.store.upgrade().is_some_and(|store| store.health().is_trial())
+            && self.operation.is_change()
+        {
+            return Err(AdminError::new(AdminErrorKind::Conflict, "this server is a read-only trial"));
+        }
         let response = self.run().await?;
         if let Some(permission) = permission {
             authorization::record_change(self, &permission);

@@ -270,6 +270,7 @@ pub(super) async fn delete(
         true => vec![("x-amz-bypass-governance-retention", "true".to_owned())],
         false => Vec::new(),
     };
+    call.store().role().check_primary().await?;
     let name = ObjectRef { version, ..name.clone() };
     let request = OldServerRequest { method: "DELETE", object: Some(&name), parameter: None, headers };
     match old_server.send(request).await? {
