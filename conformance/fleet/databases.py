@@ -13,6 +13,7 @@ import http.server
 import json
 import os
 import pathlib
+import re
 import signal
 import threading
 
@@ -38,9 +39,13 @@ from several import is_moving
 from several import start_command
 from several import start_further
 
+from s3 import Client
 from s3 import Interrupted
 from s3 import without_namespace
+from server import ACCESS_KEY
+from server import SECRET_KEY
 from server import Server
+from server import free_port
 
 SETTING = "HOLDALL_ENGINES_DATABASES"
 VERSIONING = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
@@ -331,6 +336,31 @@ def bad_target(lab: Lab) -> None:
     expect_failure(lab, "database remove third --lost", "must be restored")
 
 
+def lost(lab: Lab) -> None:
+    """A database is lost during a move. Drives stay open, and its buckets come back from a backup that the retention spares."""
+    need_failpoints(lab)
+    console = free_port()
+    lab.settings["HOLDALL_CONSOLE_ADDRESS"] = f"127.0.0.1:{console}"
+    server, nodes = deploy(lab)
+    team = Client(console, ACCESS_KEY, SECRET_KEY).request("PUT", "/-/api/files/teams", None, b'{"name": "Team"}')[2]
+    command(lab.settings, "move", json.loads(team)["bucket"], "second")
+    backup, removal = f"{lab.folder}/backup", "database remove second --lost --give-up-buckets --yes"
+    lab.succeed(["backup", "create", backup, "--keep", "1"], lab.through(server))
+    ask(server, "PUT", "/other/later", b"later")
+    lab.command(["database", "move", BUCKET, "third"], {"HOLDALL_FAILPOINTS": "meta::move::after_copy=kill"})
+    expect_failure(lab, removal, "still use", {SETTING: f"second={nodes['second'].url}x,third={nodes['third'].url}"})
+    nodes["second"].process.kill()
+    listed = Client(console, ACCESS_KEY, SECRET_KEY).request("GET", "/-/api/files/teams")[2]
+    expect(b'"unavailable":true' in listed, f"the team folders: {listed!r}")
+    [advice] = re.findall(r"holdall (backup restore .*) NAME", lab.succeed(removal.split()))
+    lab.succeed(["backup", "create", backup], lab.through(server))
+    lab.succeed([*advice.split(), BUCKET], lab.through(server))
+    lab.objects.verify(client_of(server))
+    expect(ask(server, "GET", "/other/later") == b"later", "another database was set back")
+    lab.succeed(["check"])
+    lab.until_status(server, 0)
+
+
 def full(lab: Lab) -> None:
     """A database without space shows in the status although other commits succeed. It gets no new buckets, and allows deletions."""
     nodes, server = prepare(lab), lab.first_server()
@@ -393,7 +423,7 @@ def spread(lab: Lab) -> None:
     expect(not written, f"the first database got writes besides those of idle jobs: {written[:500]}")
 
 
-DRILLS = [round_trip, copies, killed_commit, killed_move, two_commands, away, slips, bad_target, full, spread]
+DRILLS = [round_trip, copies, killed_commit, killed_move, two_commands, away, slips, bad_target, lost, full, spread]
 
 if __name__ == "__main__":
     exit_with(lambda: run_drills(__doc__, DRILLS))

@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use super::engines::load;
 use super::human;
+use super::lost_database::LostRemoval;
 use super::terminal;
 use super::terminal::say;
 use super::terminal::say_aside;
@@ -87,9 +88,15 @@ enum DatabaseCommand {
     Remove {
         /// Name of the database
         name: String,
-        /// The database is gone and has no buckets; give up its waiting events and tasks
+        /// The database is gone; give up its waiting events and tasks
         #[arg(long)]
         lost: bool,
+        /// Also give up its buckets, with their shares and links, so that `holdall backup restore --bucket` can bring them back
+        #[arg(long, requires = "lost")]
+        give_up_buckets: bool,
+        /// Do not ask for confirmation
+        #[arg(long, requires = "give_up_buckets")]
+        yes: bool,
     },
 }
 
@@ -121,7 +128,7 @@ pub(super) fn run(args: &DatabaseArgs) -> anyhow::Result<()> {
     );
     server::runtime()?.block_on(async {
         let result = execute(&args.command, &store, databases).await;
-        if let (Err(_), DatabaseCommand::Drain { name } | DatabaseCommand::Remove { name, lost: false }) = (&result, &args.command)
+        if let (Err(_), DatabaseCommand::Drain { name } | DatabaseCommand::Remove { name, lost: false, .. }) = (&result, &args.command)
             && databases.summaries().iter().any(|found| found.name == *name && !found.is_balanced && found.share > 0.0)
         {
             say_aside!("holdall: {name} stays reserved, so the next `balance` drains it; `holdall database add {name}` undoes that");
@@ -173,8 +180,15 @@ async fn execute(command: &DatabaseCommand, store: &Store, databases: &Databases
             databases.drain(name, &report).await?;
             say!("The database {name} has no buckets, and gets no new ones.");
         }
-        DatabaseCommand::Remove { name, lost } => {
-            if *lost { databases.remove_lost(name).await } else { databases.remove(name, &report).await }?;
+        DatabaseCommand::Remove { name, lost, give_up_buckets, yes } => {
+            match lost {
+                true => {
+                    LostRemoval { store, databases, name, gives_up: *give_up_buckets, yes: *yes }
+                        .run()
+                        .await?
+                }
+                false => databases.remove(name, &report).await?,
+            }
             say!(
                 "The database {name} is no longer in use. Remove it from storage.engines.databases, and drop it."
             );
@@ -202,7 +216,7 @@ async fn add(store: &Store, databases: &Databases, name: &str, is_reserved: bool
 /// Refuses to move buckets to where a server could not follow them.
 async fn check_servers(store: &Store, databases: &Databases) -> anyhow::Result<()> {
     for name in databases.summaries().iter().skip(1).map(|summary| &summary.name) {
-        let failing = store.engines().await_servers(name).await?.join(", ");
+        let failing = store.engines().await_servers(name, true).await?.join(", ");
         anyhow::ensure!(
             failing.is_empty(),
             "these servers cannot use the database {name}, and their `holdall status` says why: {failing}"

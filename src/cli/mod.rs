@@ -29,6 +29,7 @@ mod import;
 mod input_output;
 mod job;
 mod key;
+mod lost_database;
 mod manual;
 mod migrate;
 mod minio_server;

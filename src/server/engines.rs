@@ -93,6 +93,7 @@ pub(super) fn announce(
         databases: BTreeMap::new(),
         failed_jobs: BTreeMap::new(),
         settings: shared_settings(config, root, store),
+        has_webdav: config.webdav.address.is_some(),
     };
     let mut job = HeartbeatJob::new(Arc::clone(store), description);
     runtime()?.block_on(async {

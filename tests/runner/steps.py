@@ -139,7 +139,7 @@ STEPS = [
     fault("release", BUILD_LIMIT),
     *map(fault, ("leader", "migration", "move", "osd", "server", "upgrade", "parts")),
     Step("fleet-slips", "conformance/fleet/slips.py", (*EXTRA, "fleet"), load=0.5, needs=("server",), after=("build",)),
-    with_three("drills", "conformance/fleet/databases.py --only={killed-move,two-commands,away,slips,bad-target,full,spread}"),
+    with_three("drills", "conformance/fleet/databases.py --only={killed-move,two-commands,away,slips,bad-target,lost,full,spread}"),
     with_three("races", "RACES_SECONDS=60 conformance/fleet/run.py --metadata three --moving conformance/run.sh races"),
     with_three("s3-tests", "conformance/fleet/run.py --metadata three --settings s3-tests/server.env s3-tests/run.sh"),
     with_three("suites", f"CONFORMANCE_THREE_DATABASES=1 {QUICK} conformance/run.sh bad-days/shared bad-days/stress webdav/shared"),

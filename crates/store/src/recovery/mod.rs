@@ -8,6 +8,7 @@ pub mod backup;
 mod copier;
 mod error;
 mod fence;
+pub mod lost_database;
 pub mod lost_key;
 pub mod migration;
 pub mod rescue;

@@ -71,8 +71,8 @@ impl<'a> SharedEngineCalls<'a> {
         Ok(lacking.collect())
     }
 
-    /// Waits until each running server reports that it can use a database. Returns the names of those that do not.
-    pub async fn await_servers(self, database: &str) -> Result<Vec<String>, Error> {
+    /// Waits until each running server reports that it can use a database, or that it cannot. Returns the names of those that do not.
+    pub async fn await_servers(self, database: &str, is_usable: bool) -> Result<Vec<String>, Error> {
         // Afterwards, a server that was killed no longer counts as running.
         let deadline = timer::now() + LEASE * 4 / 3;
         loop {
@@ -84,7 +84,7 @@ impl<'a> SharedEngineCalls<'a> {
                 .filter_map(|server| server.description);
             let failing = Vec::from_iter(
                 running
-                    .filter(|server| server.databases.get(database) != Some(&true))
+                    .filter(|server| (server.databases.get(database) == Some(&true)) != is_usable)
                     .map(|server| server.name),
             );
             if failing.is_empty() || timer::now() > deadline {
@@ -94,7 +94,7 @@ impl<'a> SharedEngineCalls<'a> {
         }
     }
 
-    pub(super) async fn visit_buckets(
+    pub(crate) async fn visit_buckets(
         self,
         mut visit: impl AsyncFnMut(&[records::Bucket]) -> Result<(), Error>,
     ) -> Result<(), Error> {

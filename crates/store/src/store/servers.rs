@@ -45,6 +45,8 @@ pub struct ServerDescription {
     pub reclaim_delay_seconds: u64,
     /// URL of the part store.
     pub parts: String,
+    /// `true` if it listens for WebDAV and sync clients.
+    pub has_webdav: bool,
     /// Values of the settings that must be equal on all servers. Secrets are replaced by fingerprints.
     pub settings: BTreeMap<String, String>,
     /// The further databases by name, with `true` for those that it can use.

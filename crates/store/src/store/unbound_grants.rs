@@ -4,6 +4,8 @@
 //! Earlier releases left the members of a team folder behind when S3 deleted its bucket. A database that is restored to another time
 //! than the first one has other lists than that has shares and links.
 
+use std::collections::BTreeSet;
+
 use futures_util::StreamExt as _;
 use futures_util::TryStreamExt as _;
 use futures_util::stream;
@@ -72,6 +74,49 @@ impl SharedPaths<'_> {
         }
         let shares = self.end_unbound_shares().await?;
         Ok(shares + self.end_unlisted::<ShareLink>(identity::all_of(identity::Kind::ShareLink)).await?)
+    }
+
+    /// Returns the shares in these buckets.
+    pub(crate) async fn shares_in(self, buckets: &BTreeSet<&str>) -> Result<Vec<FileShare>, Error> {
+        Ok(self
+            .grants_in(SystemRow::Share.row(), buckets)
+            .await?
+            .into_iter()
+            .map(|(_, share)| share)
+            .collect())
+    }
+
+    /// Ends the shares and links of buckets whose lists are lost. It needs only the first database.
+    pub(crate) async fn end_grants_in(self, buckets: &BTreeSet<&str>) -> Result<(), Error> {
+        let shares = self.grants_in::<FileShare>(SystemRow::Share.row(), buckets).await?;
+        let links = self.grants_in::<ShareLink>(identity::all_of(identity::Kind::ShareLink), buckets).await?;
+        let links = links.iter().map(|(row, link)| link.unless_listed(row, &SharedPath::default()));
+        for rows in shares.into_iter().map(|(row, _)| vec![row]).chain(links) {
+            let mut transaction = Transaction::new();
+            rows.into_iter().for_each(|row| transaction.delete(row));
+            self.store.try_commit(transaction).await?;
+        }
+        Ok(())
+    }
+
+    async fn grants_in<G: PathGrant>(
+        self,
+        prefix: RowKey,
+        buckets: &BTreeSet<&str>,
+    ) -> Result<Vec<(RowKey, G)>, Error> {
+        let (mut grants, mut after) = (Vec::new(), None);
+        loop {
+            let rows = self.store.metadata.scan::<G>(prefix.clone(), after, PAGE).await?;
+            after = rows.get(PAGE - 1).map(|(row, _)| row.clone());
+            grants.extend(
+                rows.into_iter()
+                    .map(|(row, grant)| (row, grant.record))
+                    .filter(|(_, grant)| buckets.contains(grant.path().0)),
+            );
+            if after.is_none() {
+                return Ok(grants);
+            }
+        }
     }
 
     async fn end_unlisted<G: PathGrant>(self, prefix: RowKey) -> Result<u64, Error> {

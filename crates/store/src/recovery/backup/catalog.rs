@@ -56,7 +56,7 @@ pub struct BackupManifest {
 pub(super) struct BackupOrigin {
     /// Id of the deployment.
     pub(super) deployment: String,
-    /// Increases whenever an old snapshot of the deployment takes the target over.
+    /// Increases whenever an old snapshot of the deployment takes the target over, or buckets are given up.
     pub(super) branch: u32,
     pub(super) token: FencingToken,
     /// If the schedule has repeated a failed attempt: the time of the first backup in the same interval.

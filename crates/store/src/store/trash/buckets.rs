@@ -62,7 +62,7 @@ impl Trash<'_> {
     }
 
     /// Returns a page of deleted buckets and replaced settings, by name and then oldest first. An empty page is the last.
-    pub(in crate::store) async fn bucket_rows(
+    pub(crate) async fn bucket_rows(
         self,
         name: Option<&str>,
         after: Option<RowKey>,

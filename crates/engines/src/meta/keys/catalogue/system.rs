@@ -78,6 +78,7 @@ system_rows! {
     // With these rows, a restored backup would write to the backups and to the standby of its original.
     Restore             "restore/"                 RestoreTask       Deployment   Nothing Copied  Local   Local   Stays  No    [];
     BackupPlan          "backup/plan/"             BackupPlan        Deployment   Nothing Copied  Local   Local   Goes   Named("backup plans") [];
+    BackupBranch        "backup/branch"            Cursor            Deployment   Nothing Copied  Local   Local   Stays  No    [];
     UnfinishedRestore   "backup/unfinished"        Cursor            Deployment   Nothing Local   Local   Local   Stays  No    [];
     SiteRole            "site/role"                SiteState         Deployment   Buckets Copied  Local   Local   Goes   No    ["site/progress" "site/history"];
     SiteProgress        "site/progress"            SiteProgress      Deployment   Nothing Copied  Local   Local   Stays  No    [];

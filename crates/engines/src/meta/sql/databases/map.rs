@@ -235,6 +235,12 @@ impl BucketMap {
         }
     }
 
+    /// Gives the groups of a lost database to the first one, and forgets its pinned buckets.
+    pub(super) fn vacate(&mut self, database: u8, since: u64) {
+        self.assign(&MovedBuckets::Groups(self.groups_in(database)), BucketPlace { database: FIRST, since });
+        self.pinned.retain(|_, place| place.database != database);
+    }
+
     pub(super) fn groups_in(&self, database: u8) -> Vec<u8> {
         (0..=u8::MAX).filter(|group| self.groups[usize::from(*group)].database == database).collect()
     }

@@ -8,6 +8,7 @@ use sha2::Digest as _;
 
 use super::Databases;
 use super::bucket_rows::BATCH;
+use super::bucket_rows::visit_rows;
 use super::commit::FencedBranch;
 use super::commit::repeated;
 use super::connections::PREPARED_MAX;
@@ -17,6 +18,7 @@ use super::map::BucketMove;
 use super::map::DatabaseRole;
 use super::map::FIRST;
 use super::map::MappedDatabase;
+use super::map::MovePhase;
 use super::map::MovedBuckets;
 use super::map::folded;
 use super::moves::BucketMover;
@@ -61,6 +63,25 @@ async fn any_data(database: &SqlMetadataStore) -> Result<Option<String>, Error> 
         }
     }
     Ok(None)
+}
+
+/// A database that cannot be used, with the map of that moment.
+#[derive(PartialEq, Eq)]
+pub struct LostDatabase {
+    map: Arc<BucketMap>,
+    number: u8,
+}
+
+impl LostDatabase {
+    /// Returns whether any bucket can be in it.
+    pub fn is_in_use(&self) -> bool {
+        self.map.uses(self.number)
+    }
+
+    /// Returns whether a bucket is in it.
+    pub fn has(&self, bucket: BucketId) -> bool {
+        self.map.place(bucket).database == self.number
+    }
 }
 
 impl Databases {
@@ -256,21 +277,30 @@ impl Databases {
         self.set_role(name, DatabaseRole::Removed).await
     }
 
-    /// Ends the use of a database that has no buckets and cannot be used, and a move that it is part of. Its events and tasks are lost.
-    pub async fn remove_lost(&self, name: &str) -> Result<(), Error> {
+    /// Checks that a database cannot be used.
+    pub async fn lost(&self, name: &str) -> Result<LostDatabase, Error> {
         let map = self.fresh_map().await?;
         let number = number_of(&map, name)?;
         if self.is_reachable(&map, number) {
             return refuse(format!("the database {name} answers, so remove it without --lost"));
         }
-        if map.uses(number) {
-            return refuse(format!(
-                "the database {name} has buckets, so it must be restored (docs/databases.md)"
-            ));
-        }
+        Ok(LostDatabase { map, number })
+    }
+
+    /// Ends the use of a lost database, and a move that it is part of. The rows of its buckets must be gone from the first database.
+    pub async fn remove_lost(&self, LostDatabase { map, number }: LostDatabase) -> Result<(), Error> {
         let ended = map.moving.as_ref().filter(|moving| [moving.from, moving.to].contains(&number));
         let source = ended.map(|moving| moving.from).filter(|from| *from != number);
+        if let Some(ended) = ended
+            && (ended.phase == MovePhase::Cleaning) == (ended.to == number)
+        {
+            // The lost database had the moving buckets, and the other one has copies of some of their rows.
+            let other = &self.open(&map, source.unwrap_or(ended.to)).await?.store;
+            visit_rows(&other.snapshot().await?, &map, async |keys| other.delete_rows(keys).await).await?;
+        }
+        let since = self.first().time().await?;
         let remove = |next: &mut BucketMap| {
+            next.vacate(number, since);
             next.databases[usize::from(number)].role = DatabaseRole::Removed;
             next.moving.take_if(|_| ended.is_some());
             if next.balanced().is_empty() {
