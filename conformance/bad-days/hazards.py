@@ -265,6 +265,49 @@ def archived(_: None) -> None:
         until("the deletion", lambda: not minio.client().list("cold"))
 
 
+@check("damage in the archive is reported or repaired, and a backup brings back a bucket and a lost archive")
+def lost_archive(_: None) -> None:
+    with scratch() as (folder, ends), Minio(folder) as minio:
+        first, new, settings = Place(folder / "first", ends), Place(folder / "new", ends), archive_settings(minio)
+        record = started(first, **settings)
+        record.put("cold", 17 << 20, headers=COLD)
+        first.type("holdall bucket trash photos --keep 1d")
+        ask(first.client(), "PUT", "/photos/trashed", None, bytes(100_000), COLD)
+        until("the move", lambda: not part_files(first))
+        files = minio.client().list("cold")
+        ask(first.client(), "DELETE", "/photos/trashed")
+        first.type("holdall backup create $BACKUP --keep 1\nholdall backup restore $BACKUP --bucket photos --into again")
+        until("the second move", lambda: not part_files(first))
+        record.compare(bucket="again")
+        first.type("holdall bucket trash again --keep off")
+        ask(first.client(), "DELETE", "/again/cold")
+        sound = ask(minio.client(), "GET", f"/cold/{files[0][0]}")[1]
+
+        def damage() -> None:
+            ask(minio.client(), "PUT", f"/cold/{files[0][0]}", None, bytes(100) + sound[100:])
+            equal(first.client().request("GET", "/photos/cold")[0], 500, "the damaged object")
+
+        damage()
+        until("the finding", lambda: "damaged in the archive: 1" in first.shell("holdall status").stdout)
+        first.type("holdall backup create $BACKUP --include-archived", code=1)
+        true("damaged in the archive" in first.type("holdall job pause archive-scrub\nholdall status", code=1), "a pause hides nothing")
+        ask(minio.client(), "PUT", f"/cold/{files[0][0]}", None, sound)
+        first.type("holdall backup create $BACKUP\nholdall backup create $BACKUP\nholdall job start archive-scrub")
+        until("the end of the finding", lambda: first.json("holdall status")["healthy"])
+        damage()
+        until("the repair", lambda: ask(minio.client(), "GET", f"/cold/{files[0][0]}")[1] == sound)
+        first.server.stop()
+        ask(minio.client(), "PUT", "/empty")
+        new.variables["BACKUP"] = first.variables["BACKUP"]
+        new.type("holdall backup restore $BACKUP $VOLUMES")
+        new.server.settings |= settings | {"HOLDALL_ARCHIVE_BUCKET": "empty"}
+        new.server.start()
+        new.type(commands_of("archive.md", "fill the archive"))
+        until("the new archive", lambda: minio.client().list("empty") == files)
+        record.compare(new.client)
+        new.check()
+
+
 @check("targets that would be lost with the server are refused, and the next backup frees the space of a deleted one")
 def targets(_: None) -> None:
     with scratch() as (folder, ends):

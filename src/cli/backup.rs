@@ -109,6 +109,9 @@ enum BackupCommand {
         /// Continue the backups of another deployment or of a later state, which this one replaces; or begin on a new disk at a known path
         #[arg(long)]
         take_over: bool,
+        /// Also save the content of archived objects, in this and all later backups to the target
+        #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+        include_archived: Option<bool>,
     },
     /// List the backups in a target, or the targets of the running server
     #[command(after_help = "Examples:\n  holdall backup list\n  holdall backup list /mnt/backup")]
@@ -244,7 +247,7 @@ pub(super) fn run(args: &BackupArgs) -> anyhow::Result<()> {
         AdminClient::new(&args.remote)
     };
     match &args.command {
-        BackupCommand::Create { target, every, keep, periods, no_read_back, take_over } => {
+        BackupCommand::Create { target, every, keep, periods, no_read_back, take_over, include_archived } => {
             let PeriodArgs { hourly, daily, weekly, monthly } = *periods;
             let (target, every) = (args.target(target)?, every.clone());
             create(
@@ -257,6 +260,7 @@ pub(super) fn run(args: &BackupArgs) -> anyhow::Result<()> {
                     keep_periods: KeptPeriods { hourly, daily, weekly, monthly },
                     skip_read_back: *no_read_back,
                     take_over: *take_over,
+                    include_archived: *include_archived,
                 },
             )
         }

@@ -21,6 +21,7 @@ use holdall_core::sys::clock::SystemClock;
 use holdall_front::api::admin::engines::EngineStatus;
 use holdall_front::api::admin::engines::FullStatus;
 use holdall_front::api::admin::protection::ProtectionReport;
+use holdall_front::api::admin::recovery::wire::BackupPlanDocument;
 use holdall_front::api::admin::recovery::wire::RecoveryReport;
 use holdall_front::api::admin::wire::Job;
 use holdall_front::api::admin::wire::Redundancy;
@@ -58,7 +59,7 @@ fn show(args: &StatusArgs) -> anyhow::Result<ExitCode> {
         || screen(status, full.protection.as_ref(), now),
         |engines| shared_screen(status, engines, now),
     );
-    full.recovery.iter().for_each(|report| add_recovery(&mut text, report));
+    full.recovery.iter().for_each(|report| add_recovery(&mut text, report, now));
     args.remote.print(&full, text)?;
     Ok(if status.healthy { ExitCode::SUCCESS } else { ExitCode::from(DEGRADED) })
 }
@@ -94,11 +95,20 @@ fn screen(status: &Status, protection: Option<&ProtectionReport>, now: Timestamp
     layout((status, is_counting), facts, &tables, now)
 }
 
-/// Adds the trash, the standby and the backups, as far as the server has any.
-fn add_recovery(text: &mut Lines, report: &RecoveryReport) {
-    if report.trash_entries > 0 || report.site.is_some() || !report.holds.is_empty() {
-        text.gap();
-    }
+/// Describes the age of the newest backup, and of the newest that was read completely.
+fn backup_ages(plans: &[BackupPlanDocument], now: Timestamp) -> String {
+    // All dates have the same format, so they can be compared as text.
+    let Some(newest) = plans.iter().filter_map(|plan| Some(&plan.last.as_ref()?.time)).max() else {
+        return "none; `holdall backup create` makes one".to_owned();
+    };
+    let verified = plans.iter().filter_map(|plan| plan.verified.as_ref()).max();
+    let verified = verified.map_or_else(|| "none yet".to_owned(), |time| human::ago(time, now));
+    format!("newest {}; verified by a schedule: {verified}", human::ago(newest, now))
+}
+
+/// Adds the trash, the standby and the backups.
+fn add_recovery(text: &mut Lines, report: &RecoveryReport, now: Timestamp) {
+    text.gap();
     for hold in &report.holds {
         text.push(format_args!("{:<14}{}", "held jobs", super::adopt::describe(hold)));
     }
@@ -107,10 +117,10 @@ fn add_recovery(text: &mut Lines, report: &RecoveryReport) {
             (count(report.trash_entries, "entry", "entries"), human::size(report.trash_bytes));
         text.push(format_args!("{:<14}{entries}, {size}", "trash"));
     }
-    report
-        .site
-        .iter()
-        .for_each(|site| text.push(format_args!("{:<14}{}", "site", super::site::describe(site))));
+    let site =
+        report.site.as_ref().map_or_else(|| "primary, without a standby".to_owned(), super::site::describe);
+    text.push(format_args!("{:<14}{site}", "site"));
+    text.push(format_args!("{:<14}{}", "backup", backup_ages(&report.backups, now)));
     if !report.backups.is_empty() {
         text.gap();
         text.append(&super::backup::plan_table(&report.backups));

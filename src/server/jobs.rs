@@ -11,6 +11,7 @@ use super::services::CertificateJob;
 use super::services::Dependency;
 use super::services::DependencyJob;
 use super::sign_in::DirectoryJob;
+use holdall_core::config::LiveSetting;
 use holdall_core::sys::disk::has_temporary_directory;
 use holdall_core::tls::ListenerTls;
 use holdall_front::api::admin::ReplicationControl;
@@ -32,6 +33,7 @@ use holdall_jobs::jobs::RecodeJob;
 use holdall_jobs::jobs::RepairJob;
 use holdall_jobs::jobs::ScrubJob;
 use holdall_jobs::jobs::UsageHistoryJob;
+use holdall_jobs::jobs::archive_scrub::ArchiveScrubJob;
 use holdall_jobs::jobs::backup::BackupJob;
 use holdall_jobs::jobs::files::FileTaskJob;
 use holdall_jobs::jobs::rescue::RescueJob;
@@ -89,16 +91,7 @@ pub(super) fn start(
         jobs.extend(events());
         jobs.extend(certificates.map(|job| Box::new(job) as Box<dyn Job>));
         jobs.push(on_primary(Box::new(replication.job(Arc::clone(&store_for_jobs), service))));
-        jobs.extend([
-            Box::new(TrashJob::new(Arc::clone(&store_for_jobs))) as Box<dyn Job>,
-            on_primary(Box::new(RestoreJob::new(Arc::clone(&store_for_jobs)))),
-            on_primary(Box::new(FileTaskJob::new(Arc::clone(&store_for_jobs)))),
-            Box::new(BucketIndexJob::new(Arc::clone(&store_for_jobs))),
-            Box::new(BackupJob::new(Arc::clone(&store_for_jobs))),
-            Box::new(RescueJob::new(Arc::clone(&store_for_jobs))),
-            Box::new(SiteJob::new(Arc::clone(&store_for_jobs))),
-            Box::new(RecoveryMetricsJob(Arc::clone(&store_for_jobs))),
-        ]);
+        jobs.extend(recovery_jobs(&store_for_jobs, scrub_interval.clone()));
         match store_for_jobs.maintenance().read_protection_interval() {
             Some(interval) => jobs.extend([
                 Box::new(RecheckJob::new(Arc::clone(&store_for_jobs))) as Box<dyn Job>,
@@ -120,6 +113,23 @@ pub(super) fn start(
         jobs
     };
     run(store, machine, make)
+}
+
+/// Returns the jobs for the trash, restores, backups and the second site.
+fn recovery_jobs(store: &Arc<Store>, scrub_interval: LiveSetting<Duration>) -> Vec<Box<dyn Job>> {
+    let store = || Arc::clone(store);
+    let mut jobs: Vec<Box<dyn Job>> = vec![
+        Box::new(TrashJob::new(store())),
+        Box::new(OnPrimary(store(), Box::new(RestoreJob::new(store())))),
+        Box::new(OnPrimary(store(), Box::new(FileTaskJob::new(store())))),
+        Box::new(BucketIndexJob::new(store())),
+        Box::new(BackupJob::new(store())),
+        Box::new(RescueJob::new(store())),
+        Box::new(SiteJob::new(store())),
+        Box::new(RecoveryMetricsJob(store())),
+    ];
+    jobs.extend(ArchiveScrubJob::new(store(), scrub_interval).map(|job| Box::new(job) as Box<dyn Job>));
+    jobs
 }
 
 fn run(

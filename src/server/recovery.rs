@@ -120,7 +120,10 @@ pub(crate) fn restore_backup(
     with_store(config, &machine, |store, opened| {
         let blobs = RefCell::new(Vec::new());
         let restore = store.backups().restore_all(&repository, &manifest, skips_damaged.then_some(&blobs));
-        runtime.block_on(restore).map_err(failed)?;
+        if let Some(omitted) = runtime.block_on(restore).map_err(failed)? {
+            notes.push("Archived objects need the `archive.*` settings. If the archive is lost too, fill a new one from this backup (docs/archive.md).".to_owned());
+            notes.extend((omitted > 0).then(|| format!("But this backup lacks {omitted} of their parts; `holdall backup verify` names the objects.")));
+        }
         let blobs = blobs.into_inner();
         let owners = runtime.block_on(store.maintenance().owners_of(&blobs))?;
         notes.extend(owners.iter().map(|owner| format!("Not restored: {owner}.")));

@@ -26,7 +26,12 @@ const JUMPS_MAX: usize = 18;
 impl World<'_> {
     /// Returns whether the result of a restore is known. An archived version cannot have a second place.
     fn can_restore(&self, bucket: &Bucket) -> bool {
-        !bucket.settings.archives && (!bucket.settings.expires || self.model.jumps < JUMPS_MAX)
+        !bucket.settings.archives && self.can_expire(bucket)
+    }
+
+    /// Returns whether the clock can still jump for the lifecycle rule of a restored bucket.
+    fn can_expire(&self, bucket: &Bucket) -> bool {
+        !bucket.settings.expires || self.model.jumps < JUMPS_MAX
     }
 
     pub fn restore_to_time(&mut self, slot: usize, changes: usize) -> Played {
@@ -121,7 +126,13 @@ impl World<'_> {
     pub fn back_up(&mut self) -> Played {
         let name = self.new_name("backup");
         let location = self.backups.path().join(name).display().to_string();
-        let plan = self.command(0, "POST", "backups", &json!({ "target": { "location": location } }))?;
+        self.mend(Link::Archive);
+        let plan = self.command(
+            0,
+            "POST",
+            "backups",
+            &json!({ "target": { "location": location }, "include_archived": true }),
+        )?;
         let is_done = |listed: &Value| listed["id"] == plan["id"] && !listed["last"].is_null();
         let has_ended = |list: &Value| list["plans"].as_array().unwrap().iter().any(is_done);
         self.time.until(|| require(self.sites[0].ask("backups")?, has_ended))?;
@@ -138,7 +149,7 @@ impl World<'_> {
             return Ok(false);
         };
         let Some(bucket) =
-            buckets[slot].as_ref().filter(|bucket| self.can_restore(bucket)).map(Bucket::restored)
+            buckets[slot].as_ref().filter(|bucket| self.can_expire(bucket)).map(Bucket::restored)
         else {
             return Ok(false);
         };

@@ -8,6 +8,7 @@
 
 mod access_logs;
 mod archive;
+pub mod archive_scrub;
 pub mod backup;
 mod bucket_index;
 mod consumer;

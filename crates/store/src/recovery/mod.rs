@@ -4,6 +4,8 @@
 //! [catalogue](crate::meta::keys::catalogue) selects the rows of each kind of copy. This module uses the store as a request does,
 //! and the store does not know it.
 
+mod archive_repair;
+pub mod archive_scrub;
 pub mod backup;
 mod copier;
 mod error;

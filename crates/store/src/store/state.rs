@@ -18,6 +18,7 @@ use super::ClientActivity;
 use super::RecoveryKeys;
 use super::ScrubSummary;
 use super::Settings;
+use super::archive::verify::SuspectArchived;
 use super::binding::BoundTarget;
 use super::blobs::active_reads::ActiveReads;
 use super::blobs::blob_locks::BlobLocks;
@@ -76,6 +77,8 @@ pub(crate) struct BlobGuards {
 #[derive(Default)]
 pub(super) struct Inspection {
     pub(super) suspect_blobs: Arc<SuspectBlobs>,
+    /// Ids of archived versions that a read has found damaged.
+    pub(super) suspect_archived: Arc<SuspectArchived>,
     pub(super) blob_counters: Arc<BlobCounters>,
     pub(super) census: RwLock<Option<Arc<Census>>>,
     /// `true` if a job has changed so many files that the census must count them again.

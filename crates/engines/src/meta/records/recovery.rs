@@ -42,6 +42,10 @@ pub struct BackupPlan {
     pub begins_branch: bool,
     /// `None` unless the target is a bucket with object lock.
     pub locks: Option<BackupLocks>,
+    /// `true` if the backups have the content of archived versions.
+    pub includes_archived: bool,
+    /// Time of the last backup that the schedule has read completely, if it was sound.
+    pub verified: Option<Timestamp>,
 }
 
 /// The times of the backups in one repository. The archive keeps the content that they reference.
@@ -66,10 +70,14 @@ pub struct BackupLocks {
 }
 
 impl Record for BackupPlan {
-    const FORMAT: u8 = 2;
+    const FORMAT: u8 = 3;
 
     fn added_since(format: u8) -> usize {
-        if format < 2 { 8 } else { 0 }
+        match format {
+            ..2 => 10,
+            2 => 2,
+            _ => 0,
+        }
     }
 }
 

@@ -6,8 +6,12 @@
 //! 3. The manifest is written. From here on, the backup exists.
 //! 4. The checkpoint is deleted. If it stays, the next backup starts from it, and writes some rows again.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
+use super::archived::SavedRows;
+use super::archived::archived_blob;
+use super::archived::references_after;
 use super::catalog::BackupOrigin;
 use super::catalog::CHECKPOINT;
 use super::catalog::MANIFESTS;
@@ -55,22 +59,18 @@ impl Backups<'_> {
         self,
         repository: &Repository,
         origin: BackupOrigin,
+        includes_archived: bool,
         throttle: &P,
     ) -> Result<BackupManifest, RecoveryError> {
-        for _ in 0..ROUNDS_MAX {
-            let begun = timer::now();
-            self.copy_current_parts(repository, throttle).await?;
-            if timer::since(begun) < ROUND_MAX {
-                break;
-            }
-        }
+        self.copy_ahead(repository, includes_archived, throttle).await?;
         failpoint!("store::backup::after_parts");
         let (previous, was_resumed) = previous_segments(repository).await?;
         let mut writer = SegmentWriter::new(repository, previous).await?;
         // In shared mode, the reclaim delay protects the parts of the snapshot.
         let mut protection = Some(self.store.guards.active_reads.enter(self.store.metadata.newest_commit()));
-        let (snapshot, time) = (Snapshot::of(self.store).await?, self.store.clock.now());
-        let mut manifest = self.new_manifest(&snapshot, repository, time, origin).await?;
+        let (mut saved, time) =
+            (SavedRows::new(Snapshot::of(self.store).await?, includes_archived), self.store.clock.now());
+        let mut manifest = self.new_manifest(&saved.snapshot, repository, time, origin).await?;
         // From here on, the archive keeps what the snapshot references.
         self.widen_span(repository, time).await?;
         let (mut parts, mut archived) = (PartCopier::new(self.store, repository), None);
@@ -78,16 +78,9 @@ impl Backups<'_> {
             let mut after = Some(keys::all(family));
             while let Some(start) = after {
                 let begun = timer::now();
-                let page = snapshot.rows_after(&start).await?;
+                let page = saved.rows_after(&start).await?;
                 after = page.rows.last().filter(|_| !page.is_last).map(|last| last.key.clone());
-                for (blob, error) in parts.copy(&referenced_by(&page.rows), throttle).await? {
-                    if !self.store.maintenance().is_referenced(blob).await? {
-                        return refuse(format!(
-                            "a part was deleted before it was copied; try again ({error})"
-                        ));
-                    }
-                    manifest.origin.omitted.insert(blob);
-                }
+                manifest.origin.omitted.extend(self.copy_referenced(&mut parts, &page.rows, throttle).await?);
                 let bytes = page.rows.iter().map(|row| row.length() as u64).sum();
                 for row in page.rows.into_iter().filter(|row| CopyKind::Backup.selects(&row.key)) {
                     archived = archived.max(count(&mut manifest.summary, &row)?);
@@ -97,7 +90,10 @@ impl Backups<'_> {
             }
             protection = protection.filter(|_| family != ColumnFamily::BlobRef);
         }
-        drop(snapshot);
+        drop(saved);
+        if includes_archived {
+            manifest.summary.archived = 0;
+        }
         // After the clock was set back, content can seem newer than the snapshot that references it.
         if let Some(archived) = archived.filter(|archived| *archived > time) {
             self.widen_span(repository, archived).await?;
@@ -116,6 +112,51 @@ impl Backups<'_> {
         Ok(manifest)
     }
 
+    /// Copies the parts that these rows reference, and returns those that cannot be read.
+    async fn copy_referenced<P: Throttle>(
+        self,
+        parts: &mut PartCopier<'_>,
+        rows: &[Row],
+        throttle: &P,
+    ) -> Result<Vec<BlobId>, RecoveryError> {
+        let (archived, mut omitted) = (rows.iter().filter_map(archived_blob).collect(), Vec::new());
+        for (blob, error) in parts.copy(&referenced_by(rows), &archived, throttle).await? {
+            if !archived.contains_key(&blob) && !self.store.maintenance().is_referenced(blob).await? {
+                return refuse(format!("a part was deleted before it was copied; try again ({error})"));
+            }
+            omitted.push(blob);
+        }
+        Ok(omitted)
+    }
+
+    /// Copies parts before the snapshot of the backup is taken.
+    async fn copy_ahead<P: Throttle>(
+        self,
+        repository: &Repository,
+        includes_archived: bool,
+        throttle: &P,
+    ) -> Result<(), RecoveryError> {
+        let (mut parts, mut after) = (
+            PartCopier::new(self.store, repository),
+            includes_archived.then(|| keys::all(ColumnFamily::BlobRef)),
+        );
+        while let Some(start) = after {
+            let window = references_after(&Snapshot::of(self.store).await?, &start).await?;
+            after = window.rows.last().filter(|_| !window.is_last).map(|last| last.key.clone());
+            for rows in window.rows.chunks(BATCH) {
+                self.copy_referenced(&mut parts, rows, throttle).await?;
+            }
+        }
+        for _ in 0..ROUNDS_MAX {
+            let begun = timer::now();
+            self.copy_current_parts(repository, throttle).await?;
+            if timer::since(begun) < ROUND_MAX {
+                break;
+            }
+        }
+        Ok(())
+    }
+
     /// Copies the parts that rows reference now. One that cannot be read may be deleted by the time of the snapshot.
     async fn copy_current_parts<P: Throttle>(
         self,
@@ -127,7 +168,7 @@ impl Backups<'_> {
             let blobs = self.store.maintenance().referenced_blob_page(after, BATCH).await?;
             let Some(last) = blobs.last() else { return Ok(()) };
             after = Some(*last);
-            parts.copy(&blobs, throttle).await?;
+            parts.copy(&blobs, &HashMap::new(), throttle).await?;
         }
     }
 
@@ -162,6 +203,7 @@ impl Backups<'_> {
         let first = Vec::from_iter(manifest.origin.omitted.iter().copied().take(NAMED_MAX));
         let owners = self.store.maintenance().owners_of(&first).await?;
         let named: String = owners.iter().take(NAMED_MAX).map(|owner| format!("; {owner}")).collect();
+        let named = if named.is_empty() { "; `holdall backup verify` names their objects" } else { &named };
         let (id, count) = (&manifest.summary.id, manifest.omitted_parts());
         Ok((count > 0).then(|| format!("the backup {id} has all data except for {count} of the parts, which the server cannot read{named}")))
     }

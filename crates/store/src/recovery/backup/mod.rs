@@ -4,7 +4,7 @@
 //!   copy new parts ─▶ snapshot ─▶ rows that the last backup lacks, and their parts ─▶ manifest ─▶ delete old backups
 //! ```
 //!
-//! `target` and `repository` are the files, `catalog` and `segments` the rows in them, and `parts` the part files. `create`,
+//! `target` and `repository` are the files, `catalog` and `segments` the rows in them, and `parts` and `archived` the part files. `create`,
 //! `prune`, `verify`, `restore_all` and `restore_bucket` are the operations. `admission` and `retention` decide which backups are
 //! made and kept. This file has the plans, which the job `backup` follows. `docs/format.md` describes the bytes.
 //!
@@ -14,6 +14,7 @@
 //! - A file is deleted only after every manifest that names it.
 
 mod admission;
+pub(super) mod archived;
 pub(crate) mod catalog;
 mod create;
 mod locks;
@@ -61,6 +62,7 @@ pub struct BackupOptions {
     /// Numbers of hours, days, weeks and months with a backup that stays.
     pub periods: [Option<u32>; 4],
     pub reads_back: bool,
+    pub includes_archived: Option<bool>,
     /// `true` if the target may have backups of another deployment or of a later state, or may have lost all.
     pub takes_over: bool,
 }
@@ -98,6 +100,8 @@ impl Backups<'_> {
                 keep: options.keep.or(old.keep),
                 periods: std::array::from_fn(|kind| options.periods[kind].unwrap_or(old.periods[kind])),
                 reads_back: options.reads_back,
+                includes_archived: options.includes_archived.unwrap_or(old.includes_archived),
+                verified: old.verified.filter(|_| old.repository == repository.salt),
                 requested: Some(now),
                 repository: repository.salt.clone(),
                 locks: old.locks.filter(|_| old.repository == repository.salt),
@@ -135,11 +139,11 @@ impl Backups<'_> {
             None => tracing::info!(target = plan.name, "a backup is complete"),
         }
         let record = |now: Option<BackupPlan>| {
-            let (now, BackupPlan { last, failure, omission, locks, .. }) = (now?, after.clone());
+            let (now, BackupPlan { last, failure, omission, locks, verified, .. }) = (now?, after.clone());
             // A request that came during the backup wants a later moment.
             let requested = now.requested.filter(|requested| Some(*requested) != plan.requested);
             let begins_branch = now.begins_branch && (after.begins_branch || !plan.begins_branch);
-            Some(BackupPlan { requested, last, failure, omission, begins_branch, locks, ..now })
+            Some(BackupPlan { requested, last, failure, omission, begins_branch, locks, verified, ..now })
         };
         self.change(&plan.name, record).await.map(drop)
     }
@@ -151,24 +155,27 @@ impl Backups<'_> {
         let collected = repository.collect_garbage(self.store).await;
         repository.raise_format().await?;
         repository.remove_known_damage().await?;
-        let manifest = match (self.create(&repository, origin, throttle).await, collected) {
-            (Err(error), Err(cause)) if target::is_full(&error) => {
-                return refuse(format!(
-                    "the target is full, and its unused files cannot be deleted: {cause}"
-                ));
-            }
-            (Err(error), _) if target::is_full(&error) => {
-                // The next attempt may no longer need what this one has written.
-                let _ = repository.note_garbage().await;
-                return refuse(format!("{error}; `holdall backup delete` makes room"));
-            }
-            (created, _) => created?,
-        };
+        let manifest =
+            match (self.create(&repository, origin, plan.includes_archived, throttle).await, collected) {
+                (Err(error), Err(cause)) if target::is_full(&error) => {
+                    return refuse(format!(
+                        "the target is full, and its unused files cannot be deleted: {cause}"
+                    ));
+                }
+                (Err(error), _) if target::is_full(&error) => {
+                    // The next attempt may no longer need what this one has written.
+                    let _ = repository.note_garbage().await;
+                    return refuse(format!("{error}; `holdall backup delete` makes room"));
+                }
+                (created, _) => created?,
+            };
         plan.begins_branch = false;
         let time = manifest.summary.time;
         // Older backups stay while the new one is damaged.
         if plan.is_verification_due(time) {
+            plan.verified = None;
             repository.verify_and_remove(&manifest.summary.id).await?;
+            plan.verified = Some(time);
         }
         (plan.omission, plan.last) =
             (self.describe_omission(&manifest).await?, Some(manifest.summary.clone()));

@@ -1,5 +1,6 @@
 //! The part files in a backup. Each slice is a file, `parts/xx/<blob>-<number>-<count>`, so a listing shows what is complete.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::collections::HashMap;
 
@@ -17,8 +18,8 @@ use crate::recovery::copier::rewrite::BlobSource;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
+use crate::store::archive::slices::SliceSource;
 use crate::store::transfer::blob::BlobSlice;
-use crate::store::transfer::blob::SliceReader;
 use crate::store::transfer::blob::slice_count;
 use crate::sys::timer;
 
@@ -30,6 +31,8 @@ pub(super) struct PartCopier<'a> {
     store: &'a Store,
     repository: &'a Repository,
     listed: Option<(u8, PartFolder)>,
+    /// `true` after the archive has stopped answering. Its other parts are omitted without a request.
+    is_archive_down: Cell<bool>,
 }
 
 /// The slices in one folder: for each blob their number, and those that exist.
@@ -127,23 +130,41 @@ pub(super) fn referenced_by(rows: &[Row]) -> Vec<BlobId> {
 
 impl<'a> PartCopier<'a> {
     pub(super) const fn new(store: &'a Store, repository: &'a Repository) -> Self {
-        Self { store, repository, listed: None }
+        Self { store, repository, listed: None, is_archive_down: Cell::new(false) }
     }
 
     /// Copies the slices that the repository lacks. Returns the blobs that cannot be read, each with its error.
+    /// `archived` has the ids of their versions in the archive.
     pub(super) async fn copy<P: Throttle>(
         &mut self,
         blobs: &[BlobId],
+        archived: &HashMap<BlobId, BlobId>,
         throttle: &P,
     ) -> Result<Vec<(BlobId, Error)>, RecoveryError> {
         let (store, repository, mut unread) = (self.store, self.repository, Vec::new());
         for blobs in by_folder(blobs) {
             let slices = repository.part_folder(&mut self.listed, blobs[0]).await?;
-            let copy =
-                async |blob: BlobId| match copy_blob((store, repository), (blob, slices), throttle).await {
-                    Err(RecoveryError::Store(error @ Error::Damaged { .. })) => Ok((blob, Err(error))),
-                    copied => copied.map(|count| (blob, Ok(count))),
+            let is_archive_down = &self.is_archive_down;
+            let copy = async |blob: BlobId| {
+                let from = async |id| copy_blob((store, repository), (blob, id, slices), throttle).await;
+                let copied = match (from(None).await?, archived.get(&blob)) {
+                    (Err(_), Some(id)) if !is_archive_down.get() => {
+                        let copied = from(Some(*id)).await?;
+                        if copied.is_err()
+                            && let Err(error) = store.archive_queue().check().await
+                        {
+                            tracing::warn!(%error, "a backup omits archived content");
+                            is_archive_down.set(true);
+                        }
+                        copied
+                    }
+                    (Err(error), None) if !matches!(error, Error::Damaged { .. }) => {
+                        return Err(RecoveryError::Store(error));
+                    }
+                    (copied, _) => copied,
                 };
+                Ok((blob, copied))
+            };
             let missing = blobs.iter().copied().filter(|blob| !slices.is_complete(*blob));
             let copied: Vec<_> =
                 stream::iter(missing).map(copy).buffer_unordered(PARALLEL).try_collect().await?;
@@ -158,20 +179,26 @@ impl<'a> PartCopier<'a> {
     }
 }
 
-/// Copies the slices of a blob that its folder lacks, and returns the number of all.
+/// Copies the slices of a blob that its folder lacks, and returns the number of all. The inner error is that of the source.
 async fn copy_blob<P: Throttle>(
     (store, repository): (&Store, &Repository),
-    (blob, slices): (BlobId, &PartFolder),
+    (blob, archived, slices): (BlobId, Option<BlobId>, &PartFolder),
     throttle: &P,
-) -> Result<u32, RecoveryError> {
-    let mut reader = SliceReader::open(store, blob).await?;
+) -> Result<Result<u32, Error>, RecoveryError> {
+    let mut reader = match SliceSource::open(store, archived, blob).await {
+        Ok(reader) => reader,
+        Err(error) => return Ok(Err(error)),
+    };
     let (count, present) = (reader.count(), slices.0.get(&blob).map(|(_, present)| present));
     for number in (0..count).filter(|number| present.is_none_or(|present| !present.contains(number))) {
         let begun = timer::now();
-        let slice = reader.read(number).await?;
+        let slice = match reader.read(number).await {
+            Ok(slice) => slice,
+            Err(error) => return Ok(Err(error)),
+        };
         let bytes = slice.payload.0.len() as u64;
         repository.put(&slice_name(blob, number, count), slice).await?;
         throttle.spent(bytes, timer::since(begun)).await;
     }
-    Ok(count)
+    Ok(Ok(count))
 }

@@ -10,6 +10,7 @@ use futures_util::StreamExt as _;
 use futures_util::TryStreamExt as _;
 use futures_util::stream;
 
+use super::archived::archived_blob;
 use super::parts::PARALLEL;
 use super::parts::PartFolder;
 use super::parts::by_folder;
@@ -46,19 +47,25 @@ const BATCH: usize = 250;
 
 impl Backups<'_> {
     /// Writes all rows and parts of a backup into this store, which must be new. No client may use it. Its jobs are
-    /// held. With `skipped`, damaged parts are added to it, and their objects cannot be read.
+    /// held. With `skipped`, damaged parts are added to it, and their objects cannot be read. Archived content is not
+    /// written. If the backup was made with it, the result is the number of its omitted parts.
     pub async fn restore_all(
         self,
         repository: &Repository,
         manifest: &BackupManifest,
         skipped: Option<&RefCell<Vec<BlobId>>>,
-    ) -> Result<(), RecoveryError> {
+    ) -> Result<Option<usize>, RecoveryError> {
         self.mark_unfinished(&manifest.summary.id).await?;
         let segments = repository.segments(&manifest.pages).await?;
         RowWriter { store: self.store }.forget_events().await?;
-        let mut listed = None;
+        let (mut listed, mut omitted) = (None, None);
         for segment in &segments {
-            for rows in repository.rows(segment).await?.chunks(BATCH) {
+            let mut rows = repository.rows(segment).await?;
+            for (blob, _) in rows.iter().filter_map(archived_blob) {
+                *omitted.get_or_insert(0) += usize::from(manifest.origin.omitted.contains(&blob));
+            }
+            rows.retain(|row| archived_blob(row).is_none());
+            for rows in rows.chunks(BATCH) {
                 let guards = self.write_parts(repository, &mut listed, &referenced_by(rows), skipped).await?;
                 self.write_rows(rows, guards).await?;
                 failpoint!("store::backup::after_rows");
@@ -72,7 +79,7 @@ impl Backups<'_> {
         transaction.delete(recovery::unfinished_restore());
         self.store.try_commit(transaction).await?;
         self.store.metadata.local().map_or(Ok(()), |local| local.store().sync())?;
-        Ok(())
+        Ok(omitted)
     }
 
     /// Returns the backup whose restore into this store has not ended.

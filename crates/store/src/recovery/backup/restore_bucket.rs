@@ -7,6 +7,7 @@
 //! backup replaces it, which also repairs the other objects with this blob.
 
 use std::collections::BTreeSet;
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,6 +17,8 @@ use futures_util::stream;
 
 use futures_util::future::try_join_all;
 
+use super::archived::archived_blob;
+use super::archived::references_of;
 use super::catalog::RowSegment;
 use super::catalog::order;
 use super::parts::BackedUpPart;
@@ -47,7 +50,7 @@ use crate::recovery::backup::Backups;
 use crate::recovery::backup::repository::Repository;
 use crate::recovery::backup::target::BackupTarget;
 use crate::recovery::copier::rewrite::BlobRewriter;
-use crate::recovery::copier::rewrite::BlobSource as _;
+use crate::recovery::copier::rewrite::BlobSource;
 use crate::recovery::copier::versions::VersionCopier;
 use crate::recovery::copier::versions::WantedRows;
 use crate::recovery::refuse;
@@ -55,8 +58,11 @@ use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
 use crate::store::Bucket;
 use crate::store::Error;
+use crate::store::Store;
 use crate::store::Throttle;
+use crate::store::archive::slices::SliceSource;
 use crate::store::change::CopyRules;
+use crate::store::transfer::blob::BlobSlice;
 use crate::store::transfer::content::MissingContent;
 use crate::store::transfer::incoming::IncomingContent;
 use crate::store::transfer::incoming::SliceOutcome;
@@ -80,6 +86,30 @@ struct BackupRows {
     listed: Option<(u8, PartFolder)>,
     /// `true` if this server has the master key of the backup.
     has_key: bool,
+    /// The archived blobs of the running step, each with the id of its version in the archive.
+    archived: HashMap<BlobId, BlobId>,
+}
+
+/// A part file in the backup, or else in the archive.
+struct RestoredPart<'a> {
+    store: &'a Store,
+    saved: BackedUpPart<'a>,
+    archived: Option<BlobId>,
+}
+
+impl BlobSource for RestoredPart<'_> {
+    async fn slice(&self, number: u32) -> Result<BlobSlice, RecoveryError> {
+        let (saved, blob) = (self.saved.slice(number).await, self.saved.blob);
+        let (Err(RecoveryError::Damaged { .. }), Some(id)) = (&saved, self.archived) else { return saved };
+        match async { SliceSource::open(self.store, Some(id), blob).await?.read(number).await }.await {
+            Err(error)
+                if matches!(error, Error::Damaged { .. }) || !self.store.archive_queue().is_configured() =>
+            {
+                refuse(format!("an archived part is neither in the backup nor in the archive: {error}"))
+            }
+            slice => Ok(slice?),
+        }
+    }
 }
 
 impl BackupRows {
@@ -144,11 +174,12 @@ impl BackupRows {
                 self.get(&keys::inline(id)).await?.ok_or_else(|| damaged(&format!("with the body {id}")))?;
             copier.incoming.add_inline(&row)?;
         }
-        let (repository, mut is_complete) = (&self.repository, true);
+        let (repository, archived, mut is_complete) = (&self.repository, &self.archived, true);
         for blobs in by_folder(&blobs) {
             let slices = &*repository.part_folder(&mut self.listed, blobs[0]).await?;
             let write = async |blob: &BlobId| {
-                let part = BackedUpPart { repository, slices, blob: *blob };
+                let saved = BackedUpPart { repository, slices, blob: *blob };
+                let part = RestoredPart { store: copier.store, saved, archived: archived.get(blob).copied() };
                 if copier.store.maintenance().is_referenced(*blob).await? {
                     let is_sound = BlobRewriter { store: copier.store }
                         .verify_or_rewrite(*blob, &part, throttle)
@@ -248,7 +279,17 @@ impl Backups<'_> {
         let manifest = repository.manifest(id).await?;
         let segments = repository.segments(&manifest.pages).await?;
         let has_key = manifest.key_fingerprint == self.store.recovery_keys()?.fingerprint;
-        Ok((BackupRows { repository, segments, cached: None, listed: None, has_key }, manifest.summary.id))
+        Ok((
+            BackupRows {
+                repository,
+                segments,
+                cached: None,
+                listed: None,
+                has_key,
+                archived: HashMap::new(),
+            },
+            manifest.summary.id,
+        ))
     }
 
     /// Returns the row that a restore creates at its end. The replication targets of the source have ended with it.
@@ -274,6 +315,10 @@ impl Backups<'_> {
         versions: &[Row],
         throttle: &P,
     ) -> Result<u64, RecoveryError> {
+        for version in versions {
+            let references = references_of(version, async |key| rows.get(&key).await).await?;
+            rows.archived.extend(references.iter().filter_map(archived_blob));
+        }
         let wanted = versions.iter().map(|row| wanted_row(row, bucket.record.id, rows.has_key));
         let mut wanted: Vec<(ObjectKey, WantedRows)> = wanted.collect::<Result<_, _>>()?;
         let object = |wanted: &WantedRows| wanted.first().and_then(|(_, object)| object.clone());
@@ -351,11 +396,8 @@ fn wanted_row(row: &Row, bucket: BucketId, has_key: bool) -> Result<(ObjectKey, 
     };
     let mut object = row.decode::<records::Object>()?.record;
     object.body.replication = None;
-    if object.body.archived.is_some() {
-        return refuse(format!(
-            "{key:?} is archived, so its content is not in the backup; restore the whole backup instead"
-        ));
-    }
+    // Files in the archive belong to one version, so this one is written to the volumes and archived again.
+    object.body.archived = None;
     if !has_key && object.body.encryption.as_ref().is_some_and(|encryption| encryption.needs_master_key()) {
         return refuse(format!(
             "{key:?} is encrypted with the master key of another deployment; restore the whole backup instead"

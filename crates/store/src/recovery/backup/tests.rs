@@ -4,12 +4,15 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use proptest::prelude::*;
 use tempfile::TempDir;
 
 use super::BackupOptions;
+use super::parts::referenced_by;
 use crate::auth::Secret;
 use crate::auth::sign::Credentials;
 use crate::base::BucketId;
@@ -24,11 +27,15 @@ use crate::meta::records::Cursor;
 use crate::recovery::Recovery as _;
 use crate::recovery::RecoveryError;
 use crate::s3::name::BucketName;
+use crate::store::NewObject;
 use crate::store::RecoveryKeys;
 use crate::store::Unthrottled;
 use crate::store::fixture::Fixture;
 use crate::store::fixture::LARGE;
+use crate::store::fixture::Memory;
+use crate::store::fixture::always;
 use crate::store::fixture::body;
+use crate::store::fixture::name;
 
 use super::catalog::RowSegment;
 use super::repository::Repository;
@@ -242,6 +249,44 @@ async fn a_restore_keeps_damaged_files_that_it_cannot_replace() {
     };
     assert!(restore_after(&fixture, &content, unplug_the_sound_copy).await.unwrap().contains("unreachable"));
     assert!(fixture.store.buckets().get_by_name("restored").await.unwrap().is_none());
+}
+
+#[tokio::test]
+async fn a_backup_has_archived_content_and_omits_it_while_the_archive_is_unreachable() {
+    let (remote, folder) = (Arc::new(Memory::default()), tempfile::tempdir().unwrap());
+    let fixture = with_keys(Fixture::new(1, 1).with_archive(remote.clone()));
+    let (store, bucket) = (&fixture.store, fixture.bucket("bucket").await);
+    for number in 0..20 {
+        let storage_class = if number < 15 { "GLACIER" } else { "" }.to_owned();
+        let (new, staged) =
+            (NewObject { storage_class, ..NewObject::default() }, fixture.stage(&body(number, LARGE)).await);
+        store.objects().put_object(&bucket, &name(&number.to_string()), new, staged, always).await.unwrap();
+    }
+    for task in store.archive_queue().moves(100).await.unwrap() {
+        store.archive_queue().settle_move(&task, &Unthrottled).await.unwrap();
+    }
+    fixture.reclaim_all().await;
+    let target =
+        BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() };
+    let options = BackupOptions { includes_archived: Some(true), ..BackupOptions::default() };
+    for (is_down, omitted) in [(true, 15), (false, 0), (true, 0)] {
+        remote.fails.store(is_down, Ordering::Relaxed);
+        store
+            .backups()
+            .run(&store.backups().request(&target, options).await.unwrap(), &Unthrottled)
+            .await
+            .unwrap();
+        let repository = open(&folder, None).await.unwrap();
+        let (manifest, mut rows) = (repository.manifest(None).await.unwrap(), Vec::new());
+        for segment in repository.segments(&manifest.pages).await.unwrap() {
+            rows.extend(repository.rows(&segment).await.unwrap());
+        }
+        let (blobs, findings) = (referenced_by(&rows), repository.verify(&manifest, false).await.unwrap());
+        assert_eq!(
+            (blobs.len(), blobs.is_sorted(), findings.damaged, findings.omitted.len()),
+            (20, true, 0, omitted)
+        );
+    }
 }
 
 #[tokio::test]

@@ -19,9 +19,12 @@ mod put;
 mod read;
 pub(super) mod remote;
 mod restore;
+pub(crate) mod slices;
+pub(super) mod verify;
 
 use std::convert::Infallible;
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::Error;
 use super::RemoteStorage;
@@ -69,6 +72,9 @@ pub struct DueArchiveTask {
     key: RowKey,
     row: Stored<ArchiveTask>,
 }
+
+/// Time after which a task looks again whether the restore of its bucket has ended.
+const RESTORE_PAUSE: Duration = Duration::from_secs(10);
 
 /// Number of rows that are read at once.
 const BATCH: usize = 1000;
@@ -158,6 +164,9 @@ impl<'a> ArchiveQueue<'a> {
         let mut transaction = Transaction::new();
         transaction.delete(task.key.clone());
         let Some((bucket, object, key)) = self.version_of(task).await? else {
+            if self.awaits_bucket(task).await? {
+                return self.postpone(task, self.store.clock.now().plus(RESTORE_PAUSE)).await.map(|()| 0);
+            }
             return self.store.try_commit(transaction).await.map(|_| 0);
         };
         let versioned_key = match self.store.objects().versioned_key::<Infallible>(&bucket, &key).await {
@@ -247,6 +256,13 @@ impl<'a> ArchiveQueue<'a> {
         let Some(archive) = &self.store.archive else { return Ok(()) };
         archive.remote.list("none/").await.map_err(remote::unavailable)?;
         archive.remote.get("none/none", None).await.map(drop).map_err(remote::unavailable)
+    }
+
+    /// Returns whether the version of a task exists although its bucket was not found. A restore writes that row last.
+    async fn awaits_bucket(self, task: &DueArchiveTask) -> Result<bool, Error> {
+        let Some((id, key, version)) = version_in_key(&task.key) else { return Ok(false) };
+        let Ok(key) = ObjectKey::new(&key) else { return Ok(false) };
+        Ok(self.store.objects().version(id, &key, version).await?.is_some())
     }
 
     /// Returns the version of a task with its bucket and key, if the version still exists.

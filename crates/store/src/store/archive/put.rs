@@ -3,8 +3,6 @@
 
 use std::time::Duration;
 
-use bytes::BytesMut;
-
 use super::Version;
 use super::remote::SLICE_BYTES;
 use crate::base::BlobId;
@@ -16,13 +14,17 @@ use crate::store::ArchiveQueue;
 use crate::store::Error;
 use crate::store::Throttle;
 use crate::store::commit::StagedBlobs;
+use crate::store::transfer::blob;
+use crate::store::transfer::blob::BlobSlice;
+use crate::store::transfer::blob::SliceReader;
 use crate::sys::failpoint::failpoint;
 use crate::sys::timer;
-use crate::volume::BUFFER_BYTES;
 
 /// Time until sent files are deleted if no object references them by then. A request that was abandoned here
 /// can still finish at the archive long after.
 const DISCARD_AFTER: Duration = Duration::from_secs(3600);
+
+const _: () = assert!(SLICE_BYTES.is_multiple_of(blob::SLICE_BYTES));
 
 impl<'a> ArchiveQueue<'a> {
     /// Moves a version to the archive. Returns the number of bytes sent.
@@ -52,7 +54,8 @@ impl<'a> ArchiveQueue<'a> {
         failpoint!("store::archive::announced");
         let mut bytes = 0;
         for blob in &blobs {
-            bytes += self.send(id, *blob, throttle).await?;
+            let mut part = SliceReader::open(self.store, *blob).await?;
+            bytes += self.send(id, async |number| part.read(number).await, throttle).await?;
         }
         failpoint!("store::archive::sent");
         if !self.commit_move(version, Archived { id, restoration: None }, StagedBlobs::default()).await? {
@@ -62,26 +65,29 @@ impl<'a> ArchiveQueue<'a> {
         Ok(bytes)
     }
 
-    /// Sends a part file to the archive. Returns the length of its payload.
-    async fn send<P: Throttle>(self, id: BlobId, blob: BlobId, throttle: &P) -> Result<u64, Error> {
-        let archive = self.store.archive()?;
-        let lost = || Error::Damaged { blob, reason: "no copy was found".to_owned() };
-        let mut part = self.store.parts.open(blob).await?.ok_or_else(lost)?;
-        let length = part.length().ok_or_else(lost)?;
-        let mut from = 0;
-        while from < length {
-            let (begun, end) = (timer::now(), length.min(from + SLICE_BYTES));
-            let mut slice = BytesMut::with_capacity((end - from) as usize);
-            while from + (slice.len() as u64) < end {
-                let at = from + slice.len() as u64;
-                let chunk = at..end.min(at + BUFFER_BYTES as u64);
-                slice.extend_from_slice(&self.store.parts.read(&mut part, chunk).await?);
+    /// Sends a part file of the object with this id to the archive. Returns the length of its payload.
+    pub(crate) async fn send<P: Throttle, E: From<Error>>(
+        self,
+        id: BlobId,
+        mut read: impl AsyncFnMut(u32) -> Result<BlobSlice, E>,
+        throttle: &P,
+    ) -> Result<u64, E> {
+        let (archive, first) = (self.store.archive()?, read(0).await?);
+        let length = first.part_tail()?.footer().length;
+        for number in 0..length.div_ceil(SLICE_BYTES) {
+            let (begun, start, mut pieces) = (timer::now(), number * SLICE_BYTES, Vec::new());
+            let end = length.min(start + SLICE_BYTES);
+            for piece in start / blob::SLICE_BYTES..end.div_ceil(blob::SLICE_BYTES) {
+                pieces.push(if piece == 0 {
+                    first.payload.0.clone()
+                } else {
+                    read(piece as u32).await?.payload.0
+                });
             }
-            archive.put_slice((id, blob), from / SLICE_BYTES, slice.freeze()).await?;
-            throttle.spent(end - from, timer::since(begun)).await;
-            from = end;
+            archive.put_slice((id, first.blob), number, pieces).await?;
+            throttle.spent(end - start, timer::since(begun)).await;
         }
-        archive.put_tail((id, blob), part.tail().ok_or_else(lost)?).await?;
+        archive.put_tail((id, first.blob), first.tail.0.to_vec()).await?;
         Ok(length)
     }
 }

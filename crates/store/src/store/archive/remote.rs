@@ -56,9 +56,9 @@ impl ArchiveTier {
         &self,
         (archived, blob): (BlobId, BlobId),
         number: u64,
-        bytes: Bytes,
+        pieces: Vec<Bytes>,
     ) -> Result<(), Error> {
-        self.remote.put(&slice(archived, blob, number), vec![bytes]).await.map_err(unavailable)
+        self.remote.put(&slice(archived, blob, number), pieces).await.map_err(unavailable)
     }
 
     pub(super) async fn put_tail(
@@ -75,9 +75,19 @@ pub(super) async fn read_tail(
     remote: &dyn RemoteStorage,
     (archived, blob): (BlobId, BlobId),
 ) -> Result<PartTail, Error> {
+    read_encoded_tail(remote, (archived, blob)).await.map(|(tail, _)| tail)
+}
+
+/// The same, and also returns its bytes.
+pub(super) async fn read_encoded_tail(
+    remote: &dyn RemoteStorage,
+    (archived, blob): (BlobId, BlobId),
+) -> Result<(PartTail, Bytes), Error> {
     let name = tail(archived, blob);
     let bytes = remote.get(&name, None).await.map_err(unavailable)?.ok_or_else(|| missing(blob, &name))?;
-    PartTail::decode(blob, &bytes).map_err(|reason| damaged(blob, format!("{name} in the archive: {reason}")))
+    let decoded = PartTail::decode(blob, &bytes)
+        .map_err(|reason| damaged(blob, format!("{name} in the archive: {reason}")))?;
+    Ok((decoded, bytes))
 }
 
 /// Reads and verifies a range of the payload of a part file in the archive.

@@ -44,7 +44,10 @@ impl<'a> ArchiveQueue<'a> {
             locks.push(self.store.guards.blob_locks.try_lock(*blob).ok_or_else(|| busy(*blob))?);
             if !self.store.maintenance().is_referenced(*blob).await? {
                 self.check_unused(*blob).await?;
-                let (guard, length) = self.fetch((archived.id, *blob), class, throttle).await?;
+                let (guard, length) = self
+                    .fetch((archived.id, *blob), class, throttle)
+                    .await
+                    .inspect_err(|error| self.note_error(archived.id, error))?;
                 guards.push(guard);
                 bytes += length;
             }
@@ -115,11 +118,18 @@ impl<'a> ArchiveQueue<'a> {
         let remote = self.store.archive()?.remote.as_ref();
         let old = read_tail(remote, (id, blob)).await?;
         let length = old.footer().length;
+        // The restore of a bucket may be writing the same blob.
+        if self.store.maintenance().is_referenced(blob).await?
+            || self.store.guards.uncommitted_blobs.contains(blob)
+        {
+            return Err(busy(blob));
+        }
+        let guard = self.store.blobs().register(blob);
         // An earlier attempt may have left copies. A volume that fails to remove its copy gets no new one.
         if let Err(error) = self.store.parts.remove(blob).await {
             tracing::debug!(%blob, %error, "cannot remove an old copy of a blob to restore");
         }
-        let guard = self.store.blobs().register(blob);
+
         let mut sink = self.store.parts.create_with(blob, NewBlob::copy_of(&old, class)).await?;
         let (mut sums, mut rest, mut from) = (BlockSums::new(), Vec::new(), 0);
         while from < length {

@@ -8,6 +8,7 @@ use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::RepairTask;
 use crate::store::BlobStore;
+use crate::store::archive::verify::SuspectArchived;
 use crate::store::commit::StagedBlobs;
 use crate::store::engines::MetadataEngine;
 use crate::sys::clock::Clock;
@@ -17,6 +18,8 @@ pub(super) struct DamageReport {
     metadata: MetadataEngine,
     clock: Arc<dyn Clock>,
     suspect_blobs: Arc<SuspectBlobs>,
+    /// The repair queue is never about the archive, which has a scrub of its own.
+    pub(super) suspect_archived: Arc<SuspectArchived>,
 }
 
 impl BlobStore<'_> {
@@ -25,6 +28,7 @@ impl BlobStore<'_> {
             metadata: self.store.metadata.clone(),
             clock: Arc::clone(&self.store.clock),
             suspect_blobs: Arc::clone(&self.store.inspection.suspect_blobs),
+            suspect_archived: Arc::clone(&self.store.inspection.suspect_archived),
         }
     }
 }

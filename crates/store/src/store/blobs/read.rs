@@ -225,16 +225,21 @@ impl<'a> BlobStore<'a> {
         };
         let download =
             RemoteDownload::new((opener, location), segments, store.transfers.downloads.enter(), cache);
-        // The repair queue is about the part store or the volumes, and never about the archive.
-        let report = archived.is_none().then(|| (self.damage_report(), Arc::clone(&store.metrics)));
+        let report = (self.damage_report(), archived, Arc::clone(&store.metrics));
         let guards = (read_guard, store.requests.client_activity.enter());
         Ok(futures_util::stream::unfold(
             (download, report, guards),
             async |(mut download, report, guards)| {
                 let chunk = download.next().await?;
-                if let (Err(Error::Damaged { blob, .. }), Some((report, metrics))) = (&chunk, &report) {
-                    metrics.copies_bad.inc();
-                    report.enqueue_repair(*blob, 1).await;
+                match (&chunk, &report) {
+                    (Err(Error::Damaged { .. }), (report, Some(id), _)) => {
+                        report.suspect_archived.insert(*id)
+                    }
+                    (Err(Error::Damaged { blob, .. }), (report, None, metrics)) => {
+                        metrics.copies_bad.inc();
+                        report.enqueue_repair(*blob, 1).await;
+                    }
+                    _ => {}
                 }
                 Some((chunk, (download, report, guards)))
             },

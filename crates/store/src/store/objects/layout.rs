@@ -103,10 +103,7 @@ impl<'a> ObjectIndex<'a> {
     }
 
     /// Returns the blobs of an object without duplicates, or `None` if the object has changed.
-    pub(in crate::store) async fn blobs_of(
-        self,
-        object: &records::Object,
-    ) -> Result<Option<Vec<BlobId>>, Error> {
+    pub(crate) async fn blobs_of(self, object: &records::Object) -> Result<Option<Vec<BlobId>>, Error> {
         if let Layout::Blob(id) = object.body.layout {
             return Ok(Some(vec![id]));
         }

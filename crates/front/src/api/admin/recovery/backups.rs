@@ -38,8 +38,15 @@ impl RecoveryRequest<'_> {
     }
 
     async fn start_backup(&self) -> Result<HttpResponse, AdminError> {
-        let wire::NewBackup { target, every, keep, keep_periods, skip_read_back, take_over } =
-            body::parse(&self.request.body)?;
+        let wire::NewBackup {
+            target,
+            every,
+            keep,
+            keep_periods,
+            skip_read_back,
+            take_over,
+            include_archived,
+        } = body::parse(&self.request.body)?;
         let interval = |text: String| {
             let every = parse_duration(&text).filter(|every| EVERY_SECONDS.contains(&every.as_secs()));
             every.ok_or_else(|| {
@@ -62,6 +69,7 @@ impl RecoveryRequest<'_> {
             periods: keep_periods.counts(),
             reads_back: !skip_read_back,
             takes_over: take_over,
+            includes_archived: include_archived,
         };
         let plan = self.store.backups().request(&target, options).await?;
         self.wake("backup");

@@ -25,6 +25,7 @@ use crate::config::parse_duration;
 use crate::jobs::Command;
 use crate::recovery::Recovery as _;
 use crate::recovery::RecoveryError;
+use crate::recovery::archive_scrub::ArchiveScrub;
 use crate::s3::date;
 use crate::s3::name::BucketName;
 use crate::store::Store;
@@ -82,6 +83,9 @@ pub(super) async fn report(
             .for_each(|reason| reason.push_str(&hint));
     }
     reasons.extend(plans.iter().filter_map(|plan| plan.problem(store.now())));
+    if jobs.iter().any(|job| job.name == ArchiveScrub::JOB && job.state == "paused") {
+        reasons.extend(ArchiveScrub::saved(store).await?.problem());
+    }
     let site = store.sites().site_status().await?;
     reasons.extend(site.as_ref().and_then(|site| {
         match (site.state.role, site.lag) {

@@ -175,6 +175,9 @@ pub struct NewBackup {
     pub skip_read_back: bool,
     #[serde(default)]
     pub take_over: bool,
+    /// Null changes nothing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub include_archived: Option<bool>,
 }
 
 /// The numbers of periods whose newest backup stays. In a request, null changes nothing, and 0 removes the rule.
@@ -225,6 +228,11 @@ pub struct BackupPlanDocument {
     /// Expiry date of the object locks in the target.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub locked_until: Option<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub include_archived: bool,
+    /// Time of the last backup that the schedule has read completely.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verified: Option<String>,
     /// Reason why the last attempt has failed.
     pub error: Option<String>,
 }
@@ -334,6 +342,8 @@ impl From<BackupPlan> for BackupPlanDocument {
             next: plan.next().map(date::iso),
             error: plan.error().cloned(),
             locked_until: plan.locks.map(|locks| date::iso(locks.until)),
+            include_archived: plan.includes_archived,
+            verified: plan.verified.map(date::iso),
             last: plan.last.map(Into::into),
             target: plan.name,
         }

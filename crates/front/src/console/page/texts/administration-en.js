@@ -188,6 +188,7 @@ export default {
     job_site: 'Keeps the second site equal to this one',
     job_trash: 'Deletes files that have been in the trash long enough',
     'job_access-logs': 'Writes access logs',
+    'job_archive-scrub': 'Verifies and repairs the data in the archive',
     job_archive: 'Moves data to the archive and back',
     job_certificates: 'Watches the certificates',
     'job_event-delivery': 'Sends notifications to their targets',

@@ -188,6 +188,7 @@ export default {
     job_site: '使备用站点与本站点保持一致',
     job_trash: '删除回收站中已到期的文件',
     'job_access-logs': '写入访问日志',
+    'job_archive-scrub': '校验并修复归档中的数据',
     job_archive: '在归档与本地之间移动数据',
     job_certificates: '检查证书',
     'job_event-delivery': '向目标发送通知',

@@ -1,0 +1,64 @@
+//! Finds damage in the archive.
+
+use std::collections::BTreeSet;
+
+use parking_lot::Mutex;
+
+use super::remote::SLICE_BYTES;
+use super::remote::read_range;
+use super::remote::read_tail;
+use crate::base::BlobId;
+use crate::store::ArchiveQueue;
+use crate::store::Error;
+use crate::store::Throttle;
+use crate::sys::timer;
+
+/// Maximum number of suspect versions in memory.
+const SUSPECTS_MAX: usize = 1000;
+
+/// Ids of the archived versions whose reads have found damage.
+#[derive(Default)]
+pub(in crate::store) struct SuspectArchived(Mutex<BTreeSet<BlobId>>);
+
+impl SuspectArchived {
+    pub(in crate::store) fn insert(&self, id: BlobId) {
+        let mut ids = self.0.lock();
+        if ids.len() < SUSPECTS_MAX {
+            ids.insert(id);
+        }
+    }
+}
+
+impl ArchiveQueue<'_> {
+    /// Hands a version to the scrub if a read of it has found damage.
+    pub(in crate::store) fn note_error(self, id: BlobId, error: &Error) {
+        if matches!(error, Error::Damaged { .. }) {
+            self.store.inspection.suspect_archived.insert(id);
+        }
+    }
+
+    /// Returns the versions whose reads have found damage since the last call.
+    pub(crate) fn take_suspects(self) -> BTreeSet<BlobId> {
+        std::mem::take(&mut *self.store.inspection.suspect_archived.0.lock())
+    }
+
+    /// Verifies the tail of a part file, and each slice: completely, or only its last block.
+    pub(crate) async fn verify_part<P: Throttle>(
+        self,
+        file: (BlobId, BlobId),
+        reads_all: bool,
+        throttle: &P,
+    ) -> Result<(), Error> {
+        let remote = self.store.archive()?.remote.as_ref();
+        let tail = read_tail(remote, file).await?;
+        let length = tail.footer().length;
+        for start in (0..length).step_by(SLICE_BYTES as usize) {
+            let (begun, end) = (timer::now(), length.min(start + SLICE_BYTES));
+            let range = tail.blocks_of(&(if reads_all { start } else { end - 1 }..end));
+            throttle
+                .spent(read_range(remote, file, &tail, range).await?.len() as u64, timer::since(begun))
+                .await;
+        }
+        Ok(())
+    }
+}
