@@ -45,6 +45,8 @@ pub struct RestoreScope {
     pub target: Arc<Bucket>,
     pub prefix: String,
     pub to: Timestamp,
+    /// Start of the restore, after which the writes of clients stay. A preview has none.
+    pub started: Option<Timestamp>,
 }
 
 /// The result of one page of keys.
@@ -151,7 +153,7 @@ impl Restores<'_> {
                 .try_for_each(|action| action.check_archived(scope.target.record.id))
                 .or_else(refuse)?;
             for action in actions {
-                if applies && !self.apply(&scope.target, &name, &action).await? {
+                if applies && !self.store.trash().undo(&scope.target, &name, &action, scope.started).await? {
                     continue 'attempts;
                 }
                 done.push(action);
@@ -176,7 +178,11 @@ impl Restores<'_> {
             true => live,
             false => self.store.objects().all_versions(target.id, key).await?,
         };
-        Ok(plan::actions(&past, &now, target.versioning()?))
+        let (versioning, trash) = (target.versioning()?, self.store.trash());
+        let latest = now.iter().max_by_key(|version| version.record.head.version.position());
+        let mut actions = plan::actions(&past, &now, versioning);
+        actions.retain(|action| !trash.undoes_later_write(action, latest, versioning, scope.started));
+        Ok(actions)
     }
 
     /// Brings back the version or the metadata in one entry of the trash. With versioning, it takes its old place among the versions.
@@ -208,21 +214,11 @@ impl Restores<'_> {
                 }
                 _ => return refuse("this version is in the bucket already"),
             };
-            if self.apply(bucket, &key, &action).await? {
+            if self.store.trash().undo(bucket, &key, &action, None).await? {
                 return Ok(());
             }
         }
         refuse("clients change the key all the time")
-    }
-
-    /// Commits an action. Returns `false` if the key has changed, and must be read again.
-    async fn apply(
-        self,
-        bucket: &Bucket,
-        key: &ObjectKey,
-        action: &RestoreAction,
-    ) -> Result<bool, RecoveryError> {
-        Ok(self.store.trash().undo(bucket, key, action).await?)
     }
 }
 

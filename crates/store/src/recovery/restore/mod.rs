@@ -156,7 +156,13 @@ impl Restores<'_> {
         if horizon > Some(*to) && target.record.versioning()? != Versioning::Enabled {
             return refuse("entries of the trash that it needs have expired meanwhile");
         }
-        let scope = RestoreScope { source: *source, target, prefix: prefix.clone(), to: *to };
+        let scope = RestoreScope {
+            source: *source,
+            target,
+            prefix: prefix.clone(),
+            to: *to,
+            started: Some(task.started),
+        };
         let page = self.page(&scope, task.after.as_deref(), true).await?;
         add_counts(&mut task.counts, page.counts);
         task.failures.extend(page.failures);

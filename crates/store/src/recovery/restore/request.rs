@@ -143,7 +143,7 @@ impl Restores<'_> {
             notes.push("restored objects keep their dates, so the lifecycle rules of the bucket may delete them again".to_owned());
         }
         let target = Arc::new(Bucket { revision: 0, record: target });
-        let scope = RestoreScope { source: past.id, target, prefix: prefix.clone(), to: *to };
+        let scope = RestoreScope { source: past.id, target, prefix: prefix.clone(), to: *to, started: None };
         let shares = self.shares_in(&scope).await?;
         notes.extend(shares.notes());
         Ok(CheckedRestore { scope, creates, notes, past, unshared: shares.ending })

@@ -193,3 +193,25 @@ async fn a_deleted_bucket_returns_without_its_open_uploads() {
     fixture.reclaim_all().await;
     assert!(fixture.files().is_empty());
 }
+
+#[tokio::test]
+async fn a_write_during_a_restore_stays() {
+    for versioning in [None, Some(Versioning::Enabled), Some(Versioning::Suspended)] {
+        let (fixture, mut bucket) = with_trash(DAY).await;
+        if let Some(versioning) = versioning {
+            bucket = set(&fixture, &bucket, versioning).await;
+        }
+        fixture.put(&bucket, "busy", b"good").await;
+        fixture.put(&bucket, "quiet", b"good").await;
+        let to = moment(&fixture).await;
+        fixture.put(&bucket, "busy", b"bad").await;
+        fixture.put(&bucket, "quiet", b"bad").await;
+        fixture.store.start_restore(BucketName::new("bucket").unwrap(), to).await.unwrap();
+        fixture.put(&bucket, "busy", b"later").await;
+        fixture.put(&bucket, "new", b"later").await;
+        fixture.store.finish_restores().await.unwrap();
+        for (key, content) in [("busy", "later"), ("new", "later"), ("quiet", "good")] {
+            assert_eq!(fixture.get(&bucket, key).await.unwrap(), content.as_bytes(), "{key}, {versioning:?}");
+        }
+    }
+}

@@ -8,6 +8,7 @@ use crate::base::BucketId;
 use crate::base::Caller;
 use crate::base::Identity;
 use crate::base::RequestId;
+use crate::base::Timestamp;
 use crate::base::VersionId;
 use crate::meta::Expect;
 use crate::meta::Transaction;
@@ -73,6 +74,15 @@ impl RestoreAction {
         }
     }
 
+    /// Returns whether the action replaces, hides or changes the latest version of its key.
+    fn displaces(&self, latest: &Object, versioning: Versioning) -> bool {
+        match self {
+            Self::PutBack(_) => versioning == Versioning::Never,
+            Self::Update(updated) => updated.record.head.version.is_same(latest.record.head.version),
+            Self::Copy(_) | Self::RemoveMarker(_) | Self::Delete => true,
+        }
+    }
+
     /// Returns the request of the root user as which events and replication treat the action.
     fn origin(&self) -> ChangeOrigin {
         let operation = match self {
@@ -106,18 +116,35 @@ impl Trash<'_> {
     ) -> Result<(), UpdateError<String>> {
         let action =
             RestoreAction::PutBack(PastVersion { record: entry.record.clone(), source: entry.clone() });
-        match self.undo(bucket, key, &action).await? {
+        match self.undo(bucket, key, &action, None).await? {
             true => Ok(()),
             false => Err(UpdateError::Refused("the file has changed meanwhile".to_owned())),
         }
     }
 
-    /// Commits an action. Returns `false` if the key has changed, and must be read again. A refusal has its reason.
+    /// Returns whether an action would undo a write that is newer than the start of its restore. A date in the future is that of a
+    /// wrong clock, and proves nothing.
+    pub(crate) fn undoes_later_write(
+        self,
+        action: &RestoreAction,
+        latest: Option<&Object>,
+        versioning: Versioning,
+        started: Option<Timestamp>,
+    ) -> bool {
+        latest.zip(started).is_some_and(|(latest, started)| {
+            let written = latest.record.head.modified;
+            started < written && written <= self.store.clock.now() && action.displaces(latest, versioning)
+        })
+    }
+
+    /// Commits an action of a restore that has begun at `started`. Returns `false` if the key has changed, and must be read again.
+    /// A refusal has its reason.
     pub(crate) async fn undo(
         self,
         bucket: &Bucket,
         key: &ObjectKey,
         action: &RestoreAction,
+        started: Option<Timestamp>,
     ) -> Result<bool, UpdateError<String>> {
         action.check_archived(bucket.record.id).map_err(UpdateError::Refused)?;
         if self.has_lost_archived_files(action).await? {
@@ -127,7 +154,7 @@ impl Trash<'_> {
         }
         let plan = async |change: KeyChange<'_>, _: &mut ()| match change.follows_conflict() {
             true => Ok(false),
-            false => self.plan_undo(change, action).await,
+            false => self.plan_undo(change, action, started).await,
         };
         let key = self.store.objects().versioned_key(bucket, key).await?;
         self.store
@@ -151,8 +178,12 @@ impl Trash<'_> {
         self,
         mut change: KeyChange<'_>,
         action: &RestoreAction,
+        started: Option<Timestamp>,
     ) -> Result<bool, UpdateError<String>> {
         let (key, latest) = (change.key, change.latest().await?);
+        if self.undoes_later_write(action, latest.as_ref(), key.versioning, started) {
+            return Ok(false);
+        }
         if key.versioning != Versioning::Enabled && latest.is_some() && self.keep_of(key.bucket())?.is_none()
         {
             return Err(UpdateError::Refused(WOULD_BE_LOST.to_owned()));
