@@ -65,6 +65,19 @@ def erase(_: None) -> None:
         equal(resources, ["private", "private*", "null"], "the audit records")
 
 
+@check("erasing exactly one key keeps the others that begin with it")
+def erase_exactly(_: None) -> None:
+    with scratch() as (folder, ends):
+        place = Place(folder / "first", ends)
+        record = started(place, HOLDALL_TRASH="1d")
+        for key in ("plan", "plan.txt", "plan/b"):
+            record.put(key, 100)
+            record.delete([key])
+        true("needs a key" in place.type("holdall trash empty photos --exact --yes", code=1), "a whole bucket is no key")
+        true("1 entry" in place.type("holdall trash empty photos/plan --exact --yes"), "one key")
+        true("2 entries" in place.type("holdall trash empty photos/plan --yes"), "the other keys have stayed")
+
+
 @check("a refused setting of an export does not keep the others from being applied")
 def refused_setting(_: None) -> None:
     with scratch() as (folder, ends):

@@ -66,12 +66,15 @@ enum TrashCommand {
     },
     /// Delete entries for good
     #[command(
-        after_help = "Examples:\n  holdall trash empty photos\n  holdall trash empty photos/private/ --yes"
+        after_help = "Examples:\n  holdall trash empty photos\n  holdall trash empty photos/private/ --yes\n  holdall trash empty photos/passport.jpg --exact"
     )]
     Empty {
         /// Bucket, and the beginning of the keys
         #[arg(value_name = "BUCKET[/PREFIX]")]
         place: String,
+        /// Select only this key, and not the other keys that begin with it
+        #[arg(long)]
+        exact: bool,
         /// Keep the entries that are younger than this, such as 1d
         #[arg(long, value_name = "TIME")]
         older_than: Option<String>,
@@ -157,17 +160,21 @@ pub(super) fn run(args: &TrashArgs) -> anyhow::Result<()> {
             };
             args.remote.print(&entry, text)
         }
-        TrashCommand::Empty { place, older_than, deleted, yes } => {
+        TrashCommand::Empty { place, exact, older_than, deleted, yes } => {
             let (bucket, prefix) = split_place(place);
             let path = format!("{bucket}/trash/entries?prefix={}&deleted={deleted}", encoded(prefix));
             remote.get::<TrashPage>(&path)?;
             let age =
                 older_than.as_ref().map(|age| format!(" that are older than {age}")).unwrap_or_default();
+            let keys = if *exact || prefix.is_empty() { "" } else { "all keys that begin with " };
             confirm(
                 *yes,
                 "empty",
-                &format!("This deletes the entries of {place} in the trash{age}. That cannot be undone."),
+                &format!(
+                    "This deletes the entries of {keys}{place} in the trash{age}. That cannot be undone."
+                ),
             )?;
+            let path = if *exact { format!("{path}&exact=true") } else { path };
             let emptied = empty(&mut remote, &path, older_than.as_deref().unwrap_or("0s"))?;
             args.remote.print(
                 &emptied,
@@ -177,7 +184,7 @@ pub(super) fn run(args: &TrashArgs) -> anyhow::Result<()> {
                     human::size(emptied.bytes)
                 ),
             )?;
-            let remains = older_than.is_none() && has_deleted_entries(&mut remote, place);
+            let remains = older_than.is_none() && has_deleted_entries(&mut remote, place, *exact);
             ensure!(
                 !remains,
                 "a deleted bucket of this name still has entries; run the command again with --deleted"
@@ -187,17 +194,17 @@ pub(super) fn run(args: &TrashArgs) -> anyhow::Result<()> {
     }
 }
 
-/// Returns whether a deleted bucket with the name of a place has entries there.
-fn has_deleted_entries(remote: &mut AdminClient, place: &str) -> bool {
+/// Returns whether a deleted bucket with the name of a place has entries there, or of exactly that key.
+fn has_deleted_entries(remote: &mut AdminClient, place: &str, is_exact: bool) -> bool {
     let (bucket, prefix) = split_place(place);
     let page =
         remote.get::<TrashPage>(&format!("{bucket}/trash/entries?prefix={}&deleted=true", encoded(prefix)));
-    page.is_ok_and(|page| !page.entries.is_empty())
+    page.is_ok_and(|page| page.entries.iter().any(|entry| !is_exact || entry.key == prefix))
 }
 
 /// The same, but only if a new bucket has the name now.
 fn has_deleted_namesake(remote: &mut AdminClient, place: &str) -> bool {
-    has_deleted_entries(remote, place)
+    has_deleted_entries(remote, place, false)
         && remote.get::<TrashDocument>(&format!("{}/trash", split_place(place).0)).is_ok()
 }
 

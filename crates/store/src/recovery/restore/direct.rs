@@ -8,6 +8,7 @@ use crate::s3::name::BucketName;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Unthrottled;
+use crate::store::trash::expiry::KeySelection;
 
 use super::request::TimeRestore;
 
@@ -48,9 +49,9 @@ impl Store {
     pub async fn empty_trash(&self) -> Result<(), Error> {
         let (trash, now, mut previous) = (self.trash(), self.clock.now(), None);
         while let Some((bucket, _)) = trash.next_bucket(previous).await? {
-            let mut after = trash.empty((bucket, ""), now, None).await?.1;
+            let mut after = trash.empty((bucket, KeySelection::ALL), now, None).await?.1;
             while after.is_some() {
-                after = trash.empty((bucket, ""), now, after.as_ref()).await?.1;
+                after = trash.empty((bucket, KeySelection::ALL), now, after.as_ref()).await?.1;
             }
             previous = Some(bucket);
         }

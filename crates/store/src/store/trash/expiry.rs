@@ -24,6 +24,24 @@ const BATCH: usize = 500;
 /// Number of parts from which a transaction takes no further entry.
 const PARTS_PER_COMMIT: usize = 2000;
 
+/// The keys whose entries are deleted.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum KeySelection<'a> {
+    Prefix(&'a str),
+    Exact(&'a str),
+}
+
+impl KeySelection<'_> {
+    pub(crate) const ALL: Self = Self::Prefix("");
+
+    fn entries(self, bucket: BucketId) -> RowKey {
+        match self {
+            Self::Prefix(prefix) => trash::entries_from(bucket, prefix),
+            Self::Exact(key) => trash::entries_of(bucket, key),
+        }
+    }
+}
+
 impl Trash<'_> {
     /// Returns the id and the name of the next bucket that has entries, in the order of ids. It may have been deleted.
     pub async fn next_bucket(self, after: Option<BucketId>) -> Result<Option<(BucketId, String)>, Error> {
@@ -66,19 +84,20 @@ impl Trash<'_> {
         Ok(deleted)
     }
 
-    /// Deletes some of the entries that were written up to `until`, of the keys that begin with `prefix` and follow `after`.
+    /// Deletes some of the entries that were written up to `until`, of the selected keys that follow `after`.
     /// Returns what was deleted, and the entry after which the next call continues.
     pub async fn empty(
         self,
-        (bucket, prefix): (BucketId, &str),
+        (bucket, keys): (BucketId, KeySelection<'_>),
         until: Timestamp,
         after: Option<&TrashKey>,
     ) -> Result<(TrashSize, Option<TrashKey>), Error> {
-        let mut entries = self.list(bucket, prefix, after, BATCH).await?;
+        let mut entries = self.scan(keys.entries(bucket), after.map(TrashKey::entry), BATCH).await?;
         let next = entries.get(BATCH - 1).map(|last| last.name.clone());
         entries.retain(|entry| entry.name.id.at <= until);
         // The other keys keep their history.
-        let horizon = entries.iter().map(|entry| entry.name.id.at).max().filter(|_| prefix.is_empty());
+        let horizon =
+            entries.iter().map(|entry| entry.name.id.at).max().filter(|_| keys == KeySelection::ALL);
         Ok((self.delete_entries(&entries, horizon).await?, next))
     }
 

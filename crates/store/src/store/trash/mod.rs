@@ -11,7 +11,7 @@
 
 pub mod buckets;
 pub mod entries;
-pub(crate) mod expiry;
+pub mod expiry;
 mod history;
 pub(crate) mod undo;
 

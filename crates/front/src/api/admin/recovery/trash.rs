@@ -26,6 +26,7 @@ use crate::store::TrashKind;
 use crate::store::records;
 use crate::store::records::BucketTrash;
 use crate::store::trash::entries::TrashEntry;
+use crate::store::trash::expiry::KeySelection;
 
 /// Buckets or entries of a page.
 const PAGE: usize = 1000;
@@ -111,14 +112,24 @@ impl RecoveryRequest<'_> {
     }
 
     pub(super) async fn empty_trash(&self) -> Result<HttpResponse, AdminError> {
-        let [prefix, after, until, deleted] =
-            self.request.parameters(["prefix", "after", "until", "deleted"])?;
+        let [prefix, after, until, deleted, exact] =
+            self.request.parameters(["prefix", "after", "until", "deleted", "exact"])?;
         let prefix = prefix.unwrap_or_default();
+        let (keys, wildcard) = match exact.as_deref() {
+            None | Some("false") => (KeySelection::Prefix(&prefix), "*"),
+            Some("true") if prefix.is_empty() => return Err(AdminError::invalid("exact needs a key")),
+            Some("true") => (KeySelection::Exact(&prefix), ""),
+            Some(_) => return Err(AdminError::invalid("exact must be true or false")),
+        };
         let (bucket, now) = (self.trash_of(deleted.as_deref(), &prefix).await?, self.store.now());
         let after = after.map(|after| position(bucket, &after)).transpose()?;
         let until = until.map_or(Ok(now), |until| self.time(&until))?.min(now);
-        let (size, next) = self.store.trash().empty((bucket, &prefix), until, after.as_ref()).await?;
-        self.store.audit().audit_emptying("EmptyTrash", &format!("{}/{prefix}*", self.bucket_name()?), size);
+        let (size, next) = self.store.trash().empty((bucket, keys), until, after.as_ref()).await?;
+        self.store.audit().audit_emptying(
+            "EmptyTrash",
+            &format!("{}/{prefix}{wildcard}", self.bucket_name()?),
+            size,
+        );
         if next.is_none() {
             self.wake("trash");
         }
