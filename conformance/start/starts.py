@@ -242,6 +242,15 @@ def grants(policy: str) -> set[tuple[str, str]]:
     return {(action, item["Resource"][0]) for item in json.loads(policy)["Statement"] for action in item["Action"]}
 
 
+@scenario("the status names the buckets, sign-ins and targets that a start has left out")
+def left_out(home: pathlib.Path) -> None:
+    wrong = {"MINIO_DEFAULT_BUCKETS": "Not_Valid", "MINIO_IDENTITY_OPENID_CONFIG_URL": "https://id.invalid", "MINIO_NOTIFY_MYSQL_ENABLE": "on"}
+    with running(HOLDALL, home, {**ROOT, **wrong}) as server:
+        said = subprocess.run([HOLDALL, "status"], env=server.environment, cwd=home, capture_output=True, text=True, check=False)
+        equal(said.returncode, 1, said.stdout + said.stderr)
+        true(all(name in said.stdout for name in ("Not_Valid", "MINIO_IDENTITY_OPENID_", "MINIO_NOTIFY_MYSQL_ENABLE")), said.stdout)
+
+
 @scenario("default buckets get the policies of mc anonymous set, once")
 def default_buckets(home: pathlib.Path) -> None:
     kinds = ["download", "upload", "public"]

@@ -10,11 +10,11 @@ use holdall_core::sys::disk::has_temporary_directory;
 use holdall_service::ops::Service;
 use holdall_service::ops::bucket::at_start;
 
-/// Creates the missing buckets. A bucket that cannot be created does not stop the start: a server with full disks must start, so that
+/// Creates the missing buckets, and returns the failures. A bucket that cannot be created does not stop the start: a server with full disks must start, so that
 /// its users can delete objects. Only a temporary server fails, because it has none.
-pub(super) fn create(buckets: &[DefaultBucket], service: &Service) -> Result<(), Error> {
+pub(super) fn create(buckets: &[DefaultBucket], service: &Service) -> Result<Vec<String>, Error> {
     let runtime = storage::runtime()?;
-    let mut first_access = HashMap::new();
+    let (mut first_access, mut failures) = (HashMap::new(), Vec::new());
     for DefaultBucket { name: bucket, access: wanted, stays_private } in buckets.iter().cloned() {
         if *first_access.entry(bucket.clone()).or_insert(wanted) != wanted {
             tracing::warn!(
@@ -35,8 +35,11 @@ pub(super) fn create(buckets: &[DefaultBucket], service: &Service) -> Result<(),
             Err(error) if has_temporary_directory() => {
                 return Err(Error::Other(format!("the bucket {bucket} cannot be created: {error}")));
             }
-            Err(error) => tracing::error!(bucket, %error, "a bucket of setup.buckets cannot be created"),
+            Err(error) => {
+                tracing::error!(bucket, %error, "a bucket of setup.buckets cannot be created");
+                failures.push(format!("the bucket {bucket} of setup.buckets could not be created: {error}"));
+            }
         }
     }
-    Ok(())
+    Ok(failures)
 }

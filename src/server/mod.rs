@@ -216,9 +216,10 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
     let root = recovery::load_keys(config, (&opened, &credential_files), root, (&store, &machine))?;
     let heartbeat = engines::announce(config, &store, &root, (address, &machine))?;
     let service = service(config, (root, sources), &store, &machine);
+    let mut left_out = config.left_out.clone();
     if !is_moving && !store.health().is_trial() && prepare_store(&store)? {
         apply_setup(config, &service)?;
-        default_buckets::create(&config.default_buckets, &service)?;
+        left_out.extend(default_buckets::create(&config.default_buckets, &service)?);
     }
     let targets = Arc::new(EventTargets::of_settings(&config.events.targets));
     let replication = ReplicationControl::new(&machine.clock);
@@ -237,7 +238,8 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
     let access_logs = jobs::access_logs(&live_settings, &service, &store, &machine);
     let (registry, connect) = (jobs.registry(), migration::connect);
     let backend = Arc::new(ServerControl::new(&store, &service, registry, targets, replication, connect));
-    let state = Arc::new(admin_state(&store, &is_stopping, authenticator, backend).with_pipeline(&pipeline));
+    let state = admin_state(&store, &is_stopping, authenticator, backend).with_left_out(left_out);
+    let state = Arc::new(state.with_pipeline(&pipeline));
     let pages = pages.start(config, (&pipeline, state.clone()), &machine, tls.as_ref())?;
     let admin = admin::start(admin_listener, tls.filter(|_| config.tls.admin), state);
     let admin = admin.map_err(|error| Error::Listener { which: "admin", address: admin_address, error })?;

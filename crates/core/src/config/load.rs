@@ -93,7 +93,8 @@ fn read(sources: &Sources, machine: &Machine) -> (Loaded, Vec<String>) {
         problems.push(problem);
         Vec::new()
     });
-    let targets = minio_targets::read(&of_minio, &mut loaded.warnings, &mut problems);
+    let (targets, left_out) = minio_targets::read(&of_minio, &mut loaded.warnings, &mut problems);
+    left_out.into_iter().for_each(|reason| loaded.leave_out(reason));
     // Targets with the same ARN are those of our own settings.
     for target in targets {
         if loaded.config.events.targets.iter().all(|other| other.arn() != target.arn()) {

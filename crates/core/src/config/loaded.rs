@@ -59,6 +59,12 @@ impl Loaded {
         Self { config: Config::defaults(machine), warnings, notes, values: BTreeMap::new() }
     }
 
+    /// Records why the server will run without something that the settings ask for.
+    pub(super) fn leave_out(&mut self, reason: String) {
+        self.warnings.push(reason.clone());
+        self.config.left_out.push(reason);
+    }
+
     /// Returns whether a source names volumes or engines, so that the storage is not the default.
     pub fn names_storage(&self) -> bool {
         self.origin("storage.volumes").is_some() || self.config.storage.engines.are_distributed()

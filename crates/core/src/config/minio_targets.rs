@@ -76,12 +76,12 @@ const OTHER_KINDS: [(&str, &str); 6] = [
     ("NSQD", NO_CLIENT),
 ];
 
-/// Returns the targets, and adds to the warnings and to the problems that stop the start.
+/// Returns the targets, and why enabled ones are left out. Adds to the warnings and to the problems that stop the start.
 pub(super) fn read(
     environment: &[(String, String)],
     warnings: &mut Vec<String>,
     problems: &mut Vec<String>,
-) -> Vec<EventTarget> {
+) -> (Vec<EventTarget>, Vec<String>) {
     let mut by_kind: BTreeMap<&str, Vec<(&str, &str)>> = BTreeMap::new();
     for (name, text) in environment.iter().filter(|(_, text)| !text.trim().is_empty()) {
         let Some(rest) = name.strip_prefix(PREFIX) else { continue };
@@ -92,7 +92,7 @@ pub(super) fn read(
             problems.push(format!("{name} names no kind of target; correct or remove it"));
         }
     }
-    let mut targets = Vec::new();
+    let (mut targets, mut left_out) = (Vec::new(), Vec::new());
     for (kind, url, read, tuning) in KINDS {
         let names: Vec<&str> = [COMMON, read, tuning].into_iter().flat_map(str::split_whitespace).collect();
         let given = by_kind.remove(kind).unwrap_or_default();
@@ -100,7 +100,7 @@ pub(super) fn read(
             match variables.target(url) {
                 Ok(target) => targets.extend(target),
                 Err(NoTarget::Incomplete(why)) => {
-                    warnings.push(format!("{} is ignored: {why}", variables.name("ENABLE")))
+                    left_out.push(format!("{} is ignored: {why}", variables.name("ENABLE")))
                 }
                 Err(NoTarget::Wrong(why)) => problems.push(why),
             }
@@ -111,9 +111,9 @@ pub(super) fn read(
         let enabled = given
             .iter()
             .filter(|(name, text)| id_after(name, "ENABLE").is_some() && switch(text) != Some(false));
-        warnings.extend(enabled.map(|(name, _)| format!("{PREFIX}{kind}_{name} is ignored: {why}")));
+        left_out.extend(enabled.map(|(name, _)| format!("{PREFIX}{kind}_{name} is ignored: {why}")));
     }
-    targets
+    (targets, left_out)
 }
 
 /// Returns the id in the name of a variable, if it begins with `known`.

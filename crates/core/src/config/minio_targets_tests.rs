@@ -5,7 +5,8 @@ fn outcome(variables: &[(&str, &str)]) -> (Vec<EventTarget>, Vec<String>, Vec<St
     let environment: Vec<(String, String)> =
         variables.iter().map(|(name, text)| (format!("{PREFIX}{name}"), (*text).to_owned())).collect();
     let (mut warnings, mut problems) = (Vec::new(), Vec::new());
-    (read(&environment, &mut warnings, &mut problems), warnings, problems)
+    let (targets, left_out) = read(&environment, &mut warnings, &mut problems);
+    (targets, [warnings, left_out].concat(), problems)
 }
 
 fn targets(variables: &[(&str, &str)]) -> (Vec<EventTarget>, Vec<String>) {

@@ -218,6 +218,8 @@ pub struct Config {
     pub is_like_minio: bool,
     /// Behaviour of mocks, for a temporary server.
     pub temporary: TemporarySettings,
+    /// Why configured sign-ins and targets are left out. The server starts without them, and its status says so.
+    pub left_out: Vec<String>,
 }
 
 impl Config {
@@ -257,6 +259,7 @@ impl Config {
             outgoing: OutgoingFiles::default(),
             is_like_minio: false,
             temporary: TemporarySettings::default(),
+            left_out: Vec::new(),
         }
     }
 }

@@ -195,7 +195,7 @@ fn read_ldap(loaded: &mut Loaded, variables: &IdentityVariables<'_>) -> Result<O
     }
     let result = apply_ldap(loaded, variables).and_then(|is_on| if is_on { read(loaded) } else { Ok(None) });
     Ok(result.unwrap_or_else(|why| {
-        loaded.warnings.push(format!("{LDAP_PREFIX}… has no effect: {why}"));
+        loaded.leave_out(format!("{LDAP_PREFIX}… has no effect: {why}"));
         None
     }))
 }
@@ -262,7 +262,7 @@ fn read_providers(
         let read = read_provider(loaded, variables, name.is_empty());
         match read.and_then(|new| new.map(|new| check_distinct(&providers, new)).transpose()) {
             Ok(provider) => providers.extend(provider),
-            Err(why) => loaded.warnings.push(format!("{all} has no effect: {why}")),
+            Err(why) => loaded.leave_out(format!("{all} has no effect: {why}")),
         }
     }
     providers

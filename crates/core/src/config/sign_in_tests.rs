@@ -59,6 +59,11 @@ fn variables_without_an_effect_are_named() {
             loaded.warnings
         );
         assert_eq!(loaded.config.sign_in.ldap.is_some(), is_on, "{name}");
+        assert_eq!(
+            loaded.config.left_out == loaded.warnings,
+            !is_on || name.ends_with("CONFIG_URL"),
+            "{name}"
+        );
     }
 }
 

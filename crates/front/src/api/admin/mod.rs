@@ -107,6 +107,8 @@ pub struct AdminState {
     store: Weak<Store>,
     /// Checks for reads alone and for writes. Without them, `ready` decides.
     ready_for: Option<[ReadinessCheck; 2]>,
+    /// Why the server has started without something that its settings ask for.
+    left_out: Vec<String>,
 }
 
 impl AdminState {
@@ -128,6 +130,7 @@ impl AdminState {
             pipeline,
             store,
             ready_for: None,
+            left_out: Vec::new(),
         }
     }
 
@@ -135,6 +138,12 @@ impl AdminState {
     #[doc(hidden)]
     pub fn with_store(self, store: &Arc<Store>, ready_for: [ReadinessCheck; 2]) -> Self {
         Self { store: Arc::downgrade(store), ready_for: Some(ready_for), ..self }
+    }
+
+    /// Makes the status name the settings that the start could not meet.
+    #[doc(hidden)]
+    pub fn with_left_out(self, left_out: Vec<String>) -> Self {
+        Self { left_out, ..self }
     }
 
     /// Lets the gateway of this pipeline count and audit wrong credentials. Its rate limits do not apply here,

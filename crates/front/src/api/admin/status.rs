@@ -45,6 +45,10 @@ pub(super) async fn status(request: &AdminRequest<'_>) -> Result<FullStatus, Adm
             recovery = Some(super::recovery::report(&store, &status.jobs, &mut status.reasons).await?);
         }
     }
+    let left_out = request.state.left_out.iter();
+    status
+        .reasons
+        .extend(left_out.map(|reason| format!("correct the settings and restart the server: {reason}")));
     status.healthy = status.reasons.is_empty();
     Ok(FullStatus { status, engines: engines.map(Into::into), protection, recovery })
 }
