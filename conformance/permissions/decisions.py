@@ -379,7 +379,7 @@ def check_failures(_: None) -> None:
         # Later releases of MinIO can export this policy.
         if Probe("export", "GET", f"{ADMIN}/export-iam").send(old)[0] == 500:
             true("has failed to export" in sides.run("--yes", code=1), "the error of the source")
-            sides.run("--yes", "--bucket", "photos")
+            true("has failed to export" in sides.run("--yes", "--bucket", "photos", code=1), "the same for one bucket")
 
 
 if __name__ == "__main__":

@@ -1,5 +1,7 @@
 //! Creates the buckets of the source at the target, with their settings.
 
+use std::collections::BTreeSet;
+
 use super::server::Request;
 use super::server::RequestError;
 use super::server::Server;
@@ -10,6 +12,7 @@ use super::sources::Source;
 use holdall_core::policy::PolicyDocument;
 use holdall_core::policy::PolicyType;
 use holdall_core::s3::cors;
+use holdall_core::s3::document::tagging;
 use holdall_core::s3::encryption::BucketEncryption;
 use holdall_core::s3::lifecycle;
 use holdall_core::s3::name::BucketName;
@@ -43,7 +46,11 @@ fn is_same_setting(setting: &str, one: &[u8], other: &[u8]) -> bool {
         let default = root.child("Rule").and_then(|rule| rule.child("DefaultRetention")).unwrap_or(&root);
         Some(["Status", "Mode", "Days", "Years"].map(|name| default.text_of(name).map(str::to_owned)))
     };
+    let tags = |document| tagging(document).ok().map(BTreeSet::from_iter);
+    let algorithm = |document| Some(BucketEncryption::read(document).ok()?.default?.algorithm());
     match setting {
+        "tagging" => tags(one) == tags(other),
+        "encryption" => algorithm(one) == algorithm(other),
         "lifecycle" => rules(one) == rules(other),
         "cors" => cors::read(one).ok() == cors::read(other).ok(),
         "versioning" | "object-lock" => texts(one) == texts(other),
@@ -151,8 +158,8 @@ impl SourceBucket {
         Ok(found)
     }
 
-    /// Returns the settings that the bucket lacks at the target, or has in another form. Of tags, encryption and notifications,
-    /// which servers write in their own ways, only the presence is compared.
+    /// Returns the settings that the bucket lacks at the target, or has in another form. Of notifications, whose targets
+    /// servers name in their own ways, only the presence is compared.
     pub(crate) async fn different_settings(
         &self,
         target: &Server,

@@ -32,3 +32,29 @@ fn only_the_state_of_the_versioning_is_copied() {
     );
     assert_eq!(accepted("tagging", b"<Tagging/>"), b"<Tagging/>");
 }
+
+#[test]
+fn tags_and_encryption_are_compared_by_their_effect() {
+    let tags = |pairs: &[(&str, &str)]| {
+        let tags =
+            pairs.iter().map(|(key, value)| format!("<Tag><Key>{key}</Key><Value>{value}</Value></Tag>"));
+        format!("<Tagging><TagSet>{}</TagSet></Tagging>", String::from_iter(tags)).into_bytes()
+    };
+    let one = tags(&[("a", "1"), ("b", "2")]);
+    assert!(is_same_setting("tagging", &one, &tags(&[("b", "2"), ("a", "1")])));
+    assert!(!is_same_setting("tagging", &one, &tags(&[("a", "1"), ("b", "3")])));
+    let encryption = |algorithm: &str, more: &str| {
+        format!(
+            "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>{algorithm}</SSEAlgorithm>\
+             </ApplyServerSideEncryptionByDefault>{more}</Rule></ServerSideEncryptionConfiguration>"
+        )
+        .into_bytes()
+    };
+    let one = encryption("AES256", "");
+    assert!(is_same_setting(
+        "encryption",
+        &one,
+        &encryption("AES256", "<BucketKeyEnabled>false</BucketKeyEnabled>")
+    ));
+    assert!(!is_same_setting("encryption", &one, &encryption("aws:kms", "")));
+}

@@ -72,7 +72,7 @@ impl Rights {
         Self { source: address.join(" "), keeps_changes: !sides.buckets.is_empty(), ..Self::default() }
     }
 
-    /// Reads the identities. The import of single buckets does not need them, so there an error is only shown.
+    /// Reads the identities. A key that imports single buckets need not be allowed that; any other error is a failure.
     pub(super) async fn read_identities(&mut self, source: &Source, sides: &Sides) {
         let identities = async {
             // The source gets another address during the switch, and its deployment id stays.
@@ -83,7 +83,7 @@ impl Rights {
             }
             source.identities_and_logins().await
         };
-        let reason = match identities.await {
+        let (reason, is_failure) = match identities.await {
             Ok(Some((identities, logins))) => {
                 let mut entries =
                     identities.entries(sides.access_key.as_deref().unwrap_or_default(), &logins);
@@ -99,10 +99,12 @@ impl Rights {
                 let reason = if is_minio(source) { "the source has none" } else { "only MinIO shows them" };
                 return self.notes.push(format!("users, groups and policies are not copied: {reason}"));
             }
-            Err(error) if error.has_status(403) => "the access key is not allowed admin:ExportIAM".to_owned(),
-            Err(error) => format!("the source has failed to export them: {error}"),
+            Err(error) if error.has_status(403) => {
+                ("the access key is not allowed admin:ExportIAM".to_owned(), sides.buckets.is_empty())
+            }
+            Err(error) => (format!("the source has failed to export them: {error}"), true),
         };
-        let list = if sides.buckets.is_empty() { &mut self.failures } else { &mut self.notes };
+        let list = if is_failure { &mut self.failures } else { &mut self.notes };
         list.push(format!("users, groups and policies cannot be read: {reason}"));
     }
 
