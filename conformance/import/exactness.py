@@ -221,4 +221,22 @@ def second_import(_: object) -> None:
         equal({path: new.request("HEAD", path)[0] for path in paths}, paths, "buckets and objects")
 
 
-CHECKS = [odd_objects, hidden_keys, lifecycle_rules, second_import]
+def emptied_source(_: object) -> None:
+    """a bucket that was emptied on the source keeps its objects here, unless the operator insists"""
+    with empty_servers() as move:
+        old, new, paths = move.old.client(), move.client(), ("/plain/a", "/versions/a")
+        ask(old, "PUT", "/plain")
+        versioned(old, "versions")
+        for path in paths:
+            ask(old, "PUT", path, body=b"x")
+        move.run("--yes")
+        for path in paths:
+            ask(old, "DELETE", path)
+        equal(move.run("--yes", code=1).count("plain: the source has no object left"), 0, "without --delete, it loses nothing")
+        true("plain: the source has no object left" in move.run("--yes", "--delete", code=1), "the refusal")
+        equal([new.request("HEAD", path)[0] for path in paths], [200, 200], "after the refusals")
+        move.run("--yes", "--delete", "--allow-emptied")
+        equal([new.request("HEAD", path)[0] for path in paths], [404, 404], "with the flag")
+
+
+CHECKS = [odd_objects, hidden_keys, lifecycle_rules, second_import, emptied_source]

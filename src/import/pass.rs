@@ -143,6 +143,21 @@ impl Copier {
         Ok(())
     }
 
+    /// Returns the number of objects here that a pass would hide or delete, if the source has no object left in the bucket.
+    pub(crate) async fn lost_if_emptied(&self, bucket: &str) -> Result<u64, RequestError> {
+        let (mut pairs, mut lost) = (std::pin::pin!(self.pairs(bucket)), 0);
+        while let Some(pair) = pairs.next().await {
+            let (source, target) = pair?;
+            let here = target.first().filter(|here| !here.is_delete_marker);
+            lost += u64::from(match source.first() {
+                Some(there) if !there.is_delete_marker => return Ok(0),
+                Some(marker) => here.is_some_and(|here| here.modified <= marker.modified),
+                None => self.deletes && here.is_some_and(|here| self.may_be_imported(here)),
+            });
+        }
+        Ok(lost)
+    }
+
     /// Returns the versions of each key on both sides, in the order of the keys.
     fn pairs(&self, bucket: &str) -> impl stream::Stream<Item = Result<Pair, RequestError>> {
         let hidden = RefCell::new(self.source.hidden(bucket));

@@ -101,6 +101,14 @@ impl<'a> BucketImport<'a> {
             return Ok(false);
         }
         self.missed.extend(find_hidden(self.copier, &self.args.sides, &name).await?);
+        let lost = if self.args.allow_emptied { 0 } else { self.copier.lost_if_emptied(&name).await? };
+        if lost > 0 {
+            self.missed.push(format!(
+                "{name}: the source has no object left in it, so an import could hide or delete {} here; --allow-emptied imports it anyway",
+                human::count(lost, "object", "objects")
+            ));
+            return Ok(false);
+        }
         self.totals.add(self.copier, &name).await?;
         if !self.args.objects_only {
             self.missed.extend(bucket.reduce_settings(self.copier.source.has_uuids()));

@@ -72,9 +72,12 @@ pub(super) struct ImportArgs {
     /// Copy objects only. Use this after the switch: identities and settings have changed here since
     #[arg(long)]
     objects_only: bool,
-    /// Delete imported versions and identities here that were deleted on the old server. Do not use this after you empty the old server
+    /// Delete imported versions and identities here that were deleted on the old server
     #[arg(long)]
     delete: bool,
+    /// Also import buckets that have no object left on the old server, although that hides or deletes their objects here
+    #[arg(long)]
+    allow_emptied: bool,
     /// Begin although the estimate says that the space is not enough
     #[arg(long)]
     ignore_space: bool,
