@@ -135,8 +135,15 @@ impl ThreadPool {
             .stack_size(self.stack_bytes)
             .spawn(move || queue.run_tasks());
         if let Err(error) = spawned {
-            self.queue.state.lock().threads -= 1;
             tracing::warn!(pool = %self.name, %error, "cannot start another blocking thread");
+            let mut state = self.queue.state.lock();
+            state.threads -= 1;
+            if state.threads == 0 {
+                // Nothing would run the queued tasks, so their callers get an error.
+                let tasks = std::mem::take(&mut state.tasks);
+                drop(state);
+                tasks.into_iter().map(CancelOnDrop).for_each(drop);
+            }
         }
     }
 }

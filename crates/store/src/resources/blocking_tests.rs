@@ -37,3 +37,9 @@ async fn a_panic_fails_the_task_but_not_the_thread() {
     assert!(pool.run(|| panic!("on purpose")).await.is_err());
     assert_eq!(pool.run(|| 7).await.unwrap(), 7);
 }
+
+#[tokio::test]
+async fn a_task_fails_if_no_thread_can_start() {
+    let pool = ThreadPool::new("test", 1).with_stacks(1 << 60);
+    assert!(pool.run(|| ()).await.is_err());
+}
