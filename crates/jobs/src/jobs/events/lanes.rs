@@ -12,8 +12,10 @@ use super::sender::EventSender;
 use super::sender::Message;
 use super::window::EventWindow;
 use super::window::LoadedEvent;
+use crate::base::Timestamp;
 use crate::s3::event::Event;
 use crate::s3::event::MessageFormat;
+use crate::store::EventId;
 use crate::sys::timer;
 
 /// Time between two attempts to begin a call. The limits of a sender and the pause of retries change without a signal.
@@ -57,14 +59,25 @@ pub(super) fn object_of(event: &Event) -> String {
     format!("{}/{}", event.bucket, event.key)
 }
 
+/// A commit can have several events of one object, such as reads. Sequencers repeat after a restore, but not with the same time.
+fn message_id(EventId { sequencer, number, .. }: &EventId, object: &str, at: Timestamp) -> String {
+    format!(
+        "{sequencer:016X}-{number:02X}-{:08X}",
+        crc32fast::hash(format!("{object} {}", at.as_millis()).as_bytes())
+    )
+}
+
 fn message(LoadedEvent { id, event, .. }: &LoadedEvent, format: MessageFormat) -> Message {
     let key = object_of(&event.event);
     Message {
-        // A commit can have several events of one object, such as reads.
-        id: format!("{:016X}-{:02X}-{:08X}", id.sequencer, id.number, crc32fast::hash(key.as_bytes())),
+        id: message_id(id, &key, event.event.at),
         key,
         at: event.event.at,
         event: event.name(format),
         body: event.message(id.sequencer, format),
     }
 }
+
+#[cfg(test)]
+#[path = "lanes_tests.rs"]
+mod tests;
