@@ -56,6 +56,11 @@ pub(super) fn run(args: &AdoptionArgs) -> anyhow::Result<()> {
             NOTHING,
         )?;
     }
+    if jobs.iter().any(|job| job == "replication") {
+        say_aside!(
+            "Replication targets can differ from this state. Compare each with `holdall replication verify ID`."
+        );
+    }
     args.remote
         .print(&document, format!("These jobs continue, unless you have paused them: {}.", jobs.join(", ")))
 }

@@ -212,7 +212,10 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
             let path = format!("/admin/v1/volumes/{}", find(&mut remote, &selector.volume)?.id);
             let volume = remote.get(&path)?;
             remote.delete(&path, force_query(*force))?;
-            done(&volume, "was removed from the deployment")
+            done(
+                &volume,
+                "was removed from the deployment; delete its path from storage.volumes before the next start",
+            )
         }
         Command::Replace { selector, path, force, waiting } => {
             let place = Place { path: absolute(path)? };

@@ -24,6 +24,9 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Time between two lines of text without a terminal.
 const LINE_INTERVAL: Duration = Duration::from_secs(10);
 
+/// Time for which the wait for a drain outlasts failed requests, as during a restart of the server.
+const SILENCE_MAX: Duration = Duration::from_secs(60);
+
 /// Note for a job that has work left, and is between two passes.
 const IDLE: &str = "waits for its next pass; `holdall status` shows what is left";
 
@@ -39,6 +42,7 @@ pub(super) fn until_done(
 ) -> anyhow::Result<(LabelledVolume, Option<RepairObstacle>)> {
     let (mut display, mut watch) = (ProgressDisplay::new(is_quiet), RepairWatch::default());
     let path = format!("/admin/v1/volumes/{}", labelled.volume.id);
+    let mut answered = timer::now();
     while let Some(progress) = labelled.volume.progress.as_ref().filter(|progress| !progress.done) {
         let mut obstacle = None;
         if progress.job == "repair" {
@@ -49,11 +53,17 @@ pub(super) fn until_done(
                 return Ok((labelled, obstacle));
             }
         } else if labelled.volume.state == "draining" {
-            obstacle = RepairObstacle::of_drain(remote.get::<Status>("/admin/v1/status")?.reasons);
+            let status = remote.get::<Status>("/admin/v1/status");
+            obstacle = status.ok().and_then(|status| RepairObstacle::of_drain(status.reasons));
         }
         display.show(progress, obstacle.as_ref());
         timer::block_for(POLL_INTERVAL);
-        labelled = remote.get(&path)?;
+        match remote.get(&path) {
+            Ok(now) => (labelled, answered) = (now, timer::now()),
+            // Only a drain is stored. A restarted server would show any other change as finished.
+            Err(_) if labelled.volume.state == "draining" && timer::since(answered) < SILENCE_MAX => {}
+            Err(error) => return Err(error),
+        }
     }
     display.end();
     Ok((labelled, None))
