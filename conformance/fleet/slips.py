@@ -10,6 +10,7 @@ Holdall must refuse or report each one, say how to go on, and lose nothing.
 import contextlib
 import signal
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from lab import DELAY
 from lab import PATIENCE
@@ -193,6 +194,23 @@ def no_standby(lab: Lab) -> None:
     lab.objects.verify(client_of(server))
 
 
+def cancelled_wait(lab: Lab) -> None:
+    """A commit whose wait for the standby is cancelled is not acknowledged, also if the database sends no warnings by default."""
+    configure(lab.database, "client_min_messages", "error")
+    server = lab.first_server()
+    configure(lab.database, "synchronous_standby_names", "absent")
+    lab.until_status(server, 1, "standby")
+    cancel = "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
+    with ThreadPoolExecutor() as pool:
+        for _ in range(10):
+            put = pool.submit(status_of, client_of(server), "PUT", "small-0", lab.objects.contents["small-0"])
+            until("the reply", put.done, PATIENCE, lambda: lab.database.sql(cancel))
+            expect(put.result() == 503, f"PUT without a standby: {put.result()}")
+    configure(lab.database, "synchronous_standby_names", "")
+    until("the readiness for writes", lambda: server.has("ready/write"), PATIENCE)
+    lab.objects.verify(client_of(server))
+
+
 def synchronous_commit(lab: Lab) -> None:
     """With synchronous_commit = off in the database, a crash of PostgreSQL loses no acknowledged write."""
     configure(lab.database, "synchronous_commit", "off")
@@ -292,7 +310,7 @@ def differing_settings(lab: Lab) -> None:
 
 
 SLIPS = [dump, physical_copy, promoted_standby, old_primary, copy_of_store, empty_store, lost_part, store_down, no_standby,
-         synchronous_commit, fsync, trial, adopt, orphans, differing_settings]
+         cancelled_wait, synchronous_commit, fsync, trial, adopt, orphans, differing_settings]
 
 if __name__ == "__main__":
     exit_with(lambda: run_drills(__doc__, SLIPS))

@@ -31,7 +31,10 @@ const OLD_ONE_OF_SEVERAL: i32 = 2;
 /// ends a commit that waits for a standby.
 ///
 /// With its own `synchronous_commit`, the role does not follow a later change for the whole database.
-const SETTINGS: [(&str, &str); 7] = [
+///
+/// PostgreSQL reports a commit whose wait for a standby was cancelled as a success. Only a warning tells the difference.
+const SETTINGS: [(&str, &str); 8] = [
+    ("client_min_messages", "notice"),
     ("synchronous_commit", "on"),
     ("enable_seqscan", "off"),
     ("enable_bitmapscan", "off"),
