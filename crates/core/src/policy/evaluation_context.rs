@@ -76,6 +76,11 @@ impl<'a> EvaluationContext<'a> {
             .is_none_or(|resource_policies| *resource_policies.owner == *caller.canonical_id)
     }
 
+    /// Returns whether the resource is a bucket.
+    pub fn is_about_bucket(&self) -> bool {
+        self.resource.service == "s3" && !self.resource.resource.contains('/')
+    }
+
     /// Returns whether `account` is the id of the caller's account.
     pub fn is_caller_account(&self, account: &str) -> bool {
         self.caller().is_some_and(|caller| account.parse() == Ok(caller.account))

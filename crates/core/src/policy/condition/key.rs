@@ -53,6 +53,8 @@ enum KeySource {
     ResourceAccount,
     RequestTags,
     RequestTagKeys,
+    ObjectTags,
+    ObjectTagKeys,
     ExistingTags,
     ResourceTags,
     /// An attribute of the caller.
@@ -118,8 +120,8 @@ const KEYS: [(&str, KeySource); 100] = [
     // Tags that the request sets.
     ("aws:RequestTag/", KeySource::RequestTags),
     ("aws:TagKeys", KeySource::RequestTagKeys),
-    ("s3:RequestObjectTag/", KeySource::RequestTags),
-    ("s3:RequestObjectTagKeys", KeySource::RequestTagKeys),
+    ("s3:RequestObjectTag/", KeySource::ObjectTags),
+    ("s3:RequestObjectTagKeys", KeySource::ObjectTagKeys),
     // Values that the server derives from the request.
     ("aws:CurrentTime", KeySource::CurrentTime),
     ("aws:EpochTime", KeySource::EpochTime),
@@ -315,8 +317,9 @@ impl ConditionKey {
             }
             KeySource::SignatureVersion => conditions.signed.map(|signed| signed.version).into(),
             KeySource::ResourceAccount => context.resource_account().into(),
-            KeySource::RequestTags => tag(conditions.request_tags, self.tag()).into(),
-            KeySource::RequestTagKeys => {
+            KeySource::ObjectTags | KeySource::ObjectTagKeys if context.is_about_bucket() => Values::None,
+            KeySource::RequestTags | KeySource::ObjectTags => tag(conditions.request_tags, self.tag()).into(),
+            KeySource::RequestTagKeys | KeySource::ObjectTagKeys => {
                 conditions.request_tags.iter().map(|(key, _)| key.as_str().into()).collect()
             }
             KeySource::ExistingTags => tag(conditions.existing_tags, self.tag()).into(),
