@@ -177,6 +177,7 @@ impl<'a> UploadTable<'a> {
                     upload.tags.iter().map(|(key, value)| format!("{}={}", encoded(key), encoded(value)));
                 *tags = Vec::from_iter(pairs).join("&");
             }
+            headers.retain(|(_, value)| !value.is_empty());
             return Ok(predecessor.and(Some(headers)));
         }
         let row = keys::ended_upload(bucket, key.as_str(), id);

@@ -18,11 +18,12 @@ use crate::s3::date;
 use crate::s3::operation::Operation;
 use crate::store::records::CreationHeaders;
 
-/// The headers that have an effect only when an upload is created, and that condition keys read. None contains a secret.
-const OF_CREATION: [&str; 14] = [
+/// The headers that decide the attributes of an upload when it is created, and that condition keys read. None contains a secret.
+const OF_CREATION: [&str; 15] = [
     "x-amz-acl",
     "x-amz-storage-class",
     "x-amz-server-side-encryption",
+    "x-amz-server-side-encryption-customer-algorithm",
     "x-amz-server-side-encryption-aws-kms-key-id",
     "x-amz-object-lock-legal-hold",
     "x-amz-object-lock-mode",
