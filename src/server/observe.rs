@@ -66,13 +66,17 @@ fn copy_of<'a>(
 pub(super) fn check_trial(given: &[PathBuf]) -> Result<(), Error> {
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let observed = observe_all(&disk, &Vec::from_iter(given.iter().map(|path| absolute_path(path))))?;
-    let Some(copy) =
-        observed.iter().filter(|found| !found.is_given).find_map(|original| copy_of(&observed, original))
-    else {
-        return Ok(());
+    let rosters = observed.iter().filter(|found| found.is_given).flat_map(|found| &found.roster);
+    let places =
+        Vec::from_iter(rosters.flat_map(Roster::belonging).map(|member| resolve_links(&member.path)));
+    // A server opens the given volumes, and those of their rosters that have no given copy.
+    let is_opened = |found: &&ObservedDirectory| {
+        found.state.is_volume() && (found.is_given || copy_of(&observed, found).is_none())
     };
-    let mut members = copy.roster.iter().flat_map(Roster::belonging);
-    match members.any(|member| observed.iter().any(|given| given.is_given && given.path == member.path)) {
+    let in_place = Vec::from_iter(
+        observed.iter().filter(is_opened).map(|found| places.contains(&resolve_links(&found.path))),
+    );
+    match in_place.contains(&true) && in_place.contains(&false) {
         true => Err(Error::Other(
             "some of these volumes are copies, and others originals; a trial needs copies of all".to_owned(),
         )),
