@@ -183,7 +183,7 @@ impl<'a> ArchiveQueue<'a> {
             }
             Some((_, ArchiveAction::Upload)) => self.archive_version(version, throttle).await,
             Some((_, ArchiveAction::Restore(days))) => self.restore_version(version, days, throttle).await,
-            Some((_, ArchiveAction::ExpireRestore)) => self.expire_restore(version).await,
+            Some((_, ArchiveAction::ExpireRestore)) => self.expire_restore(version, throttle).await,
         }
     }
 

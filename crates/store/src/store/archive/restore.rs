@@ -62,9 +62,18 @@ impl<'a> ArchiveQueue<'a> {
         Ok(bytes)
     }
 
-    /// Releases the copies of a version on the volumes.
-    pub(super) async fn expire_restore(self, version: Version<'_>) -> Result<u64, Error> {
-        let Some(archived) = &version.object.record.body.archived else { return Ok(0) };
+    /// Releases the copies of a version on the volumes. If the archive has lost its files, they stay for the scrub to repair it.
+    pub(super) async fn expire_restore<P: Throttle>(
+        self,
+        version: Version<'_>,
+        throttle: &P,
+    ) -> Result<u64, Error> {
+        let object = &version.object.record;
+        let Some(archived) = &object.body.archived else { return Ok(0) };
+        for blob in self.store.objects().blobs_of(object).await?.unwrap_or_default() {
+            let verified = self.verify_part((archived.id, blob), false, throttle).await;
+            verified.inspect_err(|error| self.note_error(archived.id, error))?;
+        }
         self.commit_move(version, Archived { id: archived.id, restoration: None }, StagedBlobs::default())
             .await
             .map(|_| 0)
