@@ -113,7 +113,11 @@ impl Backups<'_> {
             (fence.advance(self.store, accepted).await?, is_repetition.then(|| newest.interval()));
         let branch =
             newest.origin.branch.saturating_add(plan.begins_branch.into()).max(self.least_branch().await?);
-        Ok((repository, BackupOrigin { deployment, branch, token, repeats, ..BackupOrigin::default() }))
+        let includes_archived = plan.includes_archived;
+        Ok((
+            repository,
+            BackupOrigin { deployment, branch, token, repeats, includes_archived, ..BackupOrigin::default() },
+        ))
     }
 
     /// Makes every target keep its newest backup whatever its retention is, because the deployment is about to lose data.

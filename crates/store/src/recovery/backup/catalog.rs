@@ -63,11 +63,16 @@ pub(super) struct BackupOrigin {
     pub(super) repeats: Option<Timestamp>,
     /// Blobs that rows reference, but that the server could not read.
     pub(super) omitted: BTreeSet<BlobId>,
+    /// `true` if the backup was made with archived content. A new plan for its target continues that.
+    #[serde(deserialize_with = "default_at_end")]
+    pub(super) includes_archived: bool,
 }
 
 /// The checksum of the file was verified, so an error can only mean that the field is absent.
-fn default_at_end<'de, D: serde::Deserializer<'de>>(input: D) -> Result<BackupOrigin, D::Error> {
-    Ok(BackupOrigin::deserialize(input).unwrap_or_default())
+fn default_at_end<'de, D: serde::Deserializer<'de>, T: Deserialize<'de> + Default>(
+    input: D,
+) -> Result<T, D::Error> {
+    Ok(T::deserialize(input).unwrap_or_default())
 }
 
 impl BackupManifest {

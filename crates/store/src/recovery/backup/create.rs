@@ -59,9 +59,9 @@ impl Backups<'_> {
         self,
         repository: &Repository,
         origin: BackupOrigin,
-        includes_archived: bool,
         throttle: &P,
     ) -> Result<BackupManifest, RecoveryError> {
+        let includes_archived = origin.includes_archived;
         self.copy_ahead(repository, includes_archived, throttle).await?;
         failpoint!("store::backup::after_parts");
         let (previous, was_resumed) = previous_segments(repository).await?;

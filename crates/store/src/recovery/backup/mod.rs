@@ -90,6 +90,10 @@ impl Backups<'_> {
             ));
         }
         let repository = self.claim_target(target, is_known, options.takes_over).await?;
+        let includes_archived = match options.includes_archived {
+            None if !is_known => Some(repository.newest_sound_manifest().await?.origin.includes_archived),
+            given => given,
+        };
         let (sealed, now) = (self.seal(target)?, self.store.clock.now());
         let change = |old: Option<BackupPlan>| {
             let old = old.unwrap_or_else(|| BackupPlan { created: now, ..BackupPlan::default() });
@@ -100,7 +104,7 @@ impl Backups<'_> {
                 keep: options.keep.or(old.keep),
                 periods: std::array::from_fn(|kind| options.periods[kind].unwrap_or(old.periods[kind])),
                 reads_back: options.reads_back,
-                includes_archived: options.includes_archived.unwrap_or(old.includes_archived),
+                includes_archived: includes_archived.unwrap_or(old.includes_archived),
                 verified: old.verified.filter(|_| old.repository == repository.salt),
                 requested: Some(now),
                 repository: repository.salt.clone(),
@@ -155,20 +159,19 @@ impl Backups<'_> {
         let collected = repository.collect_garbage(self.store).await;
         repository.raise_format().await?;
         repository.remove_known_damage().await?;
-        let manifest =
-            match (self.create(&repository, origin, plan.includes_archived, throttle).await, collected) {
-                (Err(error), Err(cause)) if target::is_full(&error) => {
-                    return refuse(format!(
-                        "the target is full, and its unused files cannot be deleted: {cause}"
-                    ));
-                }
-                (Err(error), _) if target::is_full(&error) => {
-                    // The next attempt may no longer need what this one has written.
-                    let _ = repository.note_garbage().await;
-                    return refuse(format!("{error}; `holdall backup delete` makes room"));
-                }
-                (created, _) => created?,
-            };
+        let manifest = match (self.create(&repository, origin, throttle).await, collected) {
+            (Err(error), Err(cause)) if target::is_full(&error) => {
+                return refuse(format!(
+                    "the target is full, and its unused files cannot be deleted: {cause}"
+                ));
+            }
+            (Err(error), _) if target::is_full(&error) => {
+                // The next attempt may no longer need what this one has written.
+                let _ = repository.note_garbage().await;
+                return refuse(format!("{error}; `holdall backup delete` makes room"));
+            }
+            (created, _) => created?,
+        };
         plan.begins_branch = false;
         let time = manifest.summary.time;
         // Older backups stay while the new one is damaged.

@@ -287,6 +287,8 @@ async fn a_backup_has_archived_content_and_omits_it_while_the_archive_is_unreach
             (20, true, 0, omitted)
         );
     }
+    store.backups().forget(&BackupPlan::id_of(&target.location), false).await.unwrap();
+    assert!(store.backups().request(&target, BackupOptions::default()).await.unwrap().includes_archived);
 }
 
 #[tokio::test]
