@@ -77,6 +77,9 @@ const BATCH: usize = 128;
 /// Time to wait for the deletion of an earlier copy of a part.
 const PAUSE: Duration = Duration::from_secs(1);
 
+/// Time for which one step waits for the deletion of parts.
+const WAIT_MAX: Duration = Duration::from_secs(if cfg!(test) { 0 } else { 10 });
+
 /// Reads the rows of a backup by their keys.
 struct BackupRows {
     repository: Repository,
@@ -327,6 +330,7 @@ impl Backups<'_> {
             let incoming = &IncomingContent::verifying();
             let copier =
                 VersionCopier { store: self.store, bucket: &bucket, incoming, rules: CopyRules::default() };
+            let mut has_written = false;
             loop {
                 let mut missing = MissingContent::default();
                 for more in
@@ -338,12 +342,35 @@ impl Backups<'_> {
                 if missing.is_empty() {
                     break;
                 }
+                // A step that fails after it has written parts would leave further ones to delete.
+                if !std::mem::replace(&mut has_written, true) {
+                    self.await_deletions(&missing).await?;
+                }
                 if !rows.fetch(copier, missing, throttle).await? {
                     timer::sleep(PAUSE).await;
                 }
             }
         }
         Ok(wanted.iter().filter_map(|(_, wanted)| object(wanted)).map(|object| object.head.size).sum())
+    }
+
+    /// Waits until the old files of missing parts are deleted. The error lets other restores and a cancellation have their turn.
+    async fn await_deletions(self, missing: &MissingContent) -> Result<(), Error> {
+        let begun = timer::now();
+        for blob in &missing.blobs {
+            while self.store.metadata.get::<records::ReclaimTask>(&keys::reclaim(*blob)).await?.is_some()
+                && !self.store.maintenance().is_referenced(*blob).await?
+            {
+                if timer::since(begun) > WAIT_MAX {
+                    return Err(Error::unavailable(
+                        "a restore waits until the job reclaim has deleted the old files of a part; `holdall job list` shows whether \
+                         it is paused, and in shared mode `holdall engines hold 0s` ends a hold",
+                    ));
+                }
+                timer::sleep(PAUSE).await;
+            }
+        }
+        Ok(())
     }
 
     /// Deletes some of the versions of a restore that was given up. Returns `false` when none is left.

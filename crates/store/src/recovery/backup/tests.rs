@@ -188,6 +188,27 @@ async fn restore_after(
     task.error
 }
 
+#[tokio::test]
+async fn a_restore_names_the_deletion_that_it_waits_for_and_then_continues() {
+    let (fixture, folder) = (with_keys(Fixture::new(1, 1)), tempfile::tempdir().unwrap());
+    let (backups, bucket, content) =
+        (fixture.store.backups(), fixture.bucket("bucket").await, body(1, LARGE));
+    fixture.put(&bucket, "key", &content).await;
+    let target =
+        BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() };
+    let plan = backups.request(&target, BackupOptions::default()).await.unwrap();
+    backups.run(&plan, &Unthrottled).await.unwrap();
+    fixture.delete(&bucket, "key").await;
+    let (name, into) = (BucketName::new("bucket").unwrap(), BucketName::new("restored").unwrap());
+    backups.start_restore((&target, None), &name, Some(&into)).await.unwrap();
+    let waiting = fixture.store.finish_restores().await.unwrap_err().to_string();
+    assert!(waiting.contains("the job reclaim"), "{waiting}");
+    fixture.reclaim_all().await;
+    fixture.store.finish_restores().await.unwrap();
+    let restored = fixture.store.buckets().get_by_name("restored").await.unwrap().unwrap();
+    assert!(fixture.get(&restored, "key").await.unwrap() == content);
+}
+
 /// Changes a byte in the second slice of each file.
 fn rot(files: &[PathBuf]) {
     for path in files {
