@@ -182,7 +182,13 @@ impl Finish<'_, '_> {
     }
 
     /// Sets an upload of a deleted bucket aside.
-    fn set_aside(&self, candidate: Candidate) -> Result<(), Error> {
+    fn set_aside(&mut self, candidate: Candidate) -> Result<(), Error> {
+        if BlobOwner::is_append(candidate.upload.id) {
+            let (name, key) = (&self.batch.buckets[&candidate.bucket].name, printable(&candidate.upload.key));
+            self.rebuilt.assume(|| {
+                format!("{name}/{key}: set aside without an append, which is an open upload there")
+            });
+        }
         let mut transaction = Transaction::new();
         self.batch.recovered.keep_upload(
             &mut transaction,
