@@ -34,8 +34,7 @@ pub struct Request<'a> {
 impl policy::RequestValues for Request<'_> {
     fn header(&self, name: &str) -> Option<Cow<'_, str>> {
         // A condition must see the text that the operation reads, or a padded value would escape a Deny.
-        let (_, value) = self.named(name).next()?;
-        Some(std::str::from_utf8(value).map_or_else(|_| latin1(value), |text| text.trim().into()))
+        self.named(name).next().map(|(_, value)| condition_text(value))
     }
 
     fn parameter(&self, name: &str) -> Option<&str> {
@@ -138,6 +137,13 @@ impl<'a> Request<'a> {
         Some(text)
     }
 
+    /// Returns the ETags of a conditional header, in the text that a policy sees. Several headers with the same name form one
+    /// list (RFC 9110, section 5.3).
+    #[doc(hidden)]
+    pub fn entity_tags(&self, name: &str) -> Option<String> {
+        self.values(name).map(condition_text).reduce(|list, more| list + "," + more).map(Cow::into_owned)
+    }
+
     /// Returns all headers with values that are not UTF-8 decoded as ISO 8859-1. Returns `None` if every
     /// value is UTF-8.
     pub fn headers_as_utf8(&self) -> Option<Vec<(&'a str, Cow<'a, str>)>> {
@@ -193,6 +199,11 @@ pub fn number(name: &'static str, text: &str, min: i64) -> Result<u64, Error> {
             format!("Provided {name} not an integer or within integer range"),
         )),
     }
+}
+
+/// Decodes a header for the conditions of policies and of requests, which must agree.
+fn condition_text(value: &[u8]) -> Cow<'_, str> {
+    std::str::from_utf8(value).map_or_else(|_| latin1(value), |text| text.trim().into())
 }
 
 /// Decodes the bytes of a header as ISO 8859-1, with one `char` for each byte. A client gets the same bytes

@@ -63,6 +63,8 @@ async fn a_policy_that_requires_if_none_match_is_not_met_by_an_etag() {
             "{tags}"
         );
     }
+    let padded = server.presigned("PUT", "/bkt/k?if-none-match=%2A%C2%A0", &[], b"x").await;
+    assert_eq!(padded.status, 412, "a star with a no-break space");
 }
 
 #[actix_rt::test]

@@ -15,12 +15,12 @@ const TESTS_MAX: usize = 64;
 pub(super) fn parse(request: &Request<'_>) -> Result<Vec<Vec<StateTests>>, Error> {
     let own = |tests| StateTests { path: None, tests };
     let mut conditions = Vec::new();
-    if let Some(tags) = request.joined_text("if-match") {
+    if let Some(tags) = request.entity_tags("if-match") {
         conditions.push(tags.split(',').map(|text| own(vec![(tag(text), true)])).collect());
     } else if let Some(since) = request.text("if-unmodified-since")?.and_then(date::parse_http) {
         conditions.push(vec![own(vec![(StateTest::UnmodifiedSince(since), true)])]);
     }
-    if let Some(tags) = request.joined_text("if-none-match") {
+    if let Some(tags) = request.entity_tags("if-none-match") {
         conditions.push(vec![own(tags.split(',').map(|text| (tag(text), false)).collect())]);
     }
     if let Some(text) = request.text("if")? {

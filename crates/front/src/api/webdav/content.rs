@@ -46,7 +46,7 @@ impl DavCall<'_, '_> {
     async fn read(&self, selection: Selection) -> Result<Reply, Error> {
         let (request, options) = (self.request, ReplyOptions::default());
         let (if_match, if_none_match) =
-            (request.joined_text("if-match"), request.joined_text("if-none-match"));
+            (request.entity_tags("if-match"), request.entity_tags("if-none-match"));
         // A client can set the date back, so it does not show that a file is unchanged. `If-Modified-Since` gets the content.
         let since =
             request.text("if-unmodified-since")?.and_then(date::parse_http).filter(|_| if_match.is_none());

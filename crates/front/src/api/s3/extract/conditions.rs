@@ -10,8 +10,8 @@ use crate::s3::error::Error;
 /// Parses the conditions of a read.
 pub fn read(request: &Request<'_>) -> Result<Conditions, Error> {
     Ok(Conditions {
-        if_match: tags(request, "if-match"),
-        if_none_match: tags(request, "if-none-match"),
+        if_match: request.entity_tags("if-match"),
+        if_none_match: request.entity_tags("if-none-match"),
         if_modified_since: request.text("if-modified-since")?.and_then(date::parse_http),
         if_unmodified_since: request.text("if-unmodified-since")?.and_then(date::parse_http),
     })
@@ -53,8 +53,8 @@ fn source(request: &Request<'_>, names: [&'static str; 4]) -> Result<Conditions,
         read.map(Some).ok_or_else(|| Error::invalid_argument(name, text, "The date cannot be read"))
     };
     Ok(Conditions {
-        if_match: tags(request, if_match),
-        if_none_match: tags(request, if_none_match),
+        if_match: request.entity_tags(if_match),
+        if_none_match: request.entity_tags(if_none_match),
         if_modified_since: at(if_modified_since)?,
         if_unmodified_since: at(if_unmodified_since)?,
     })
@@ -63,16 +63,14 @@ fn source(request: &Request<'_>, names: [&'static str; 4]) -> Result<Conditions,
 /// Parses the conditions of a write. S3 supports ETags only, no dates.
 pub fn write(request: &Request<'_>) -> Result<WriteConditions, Error> {
     refuse_headers(request, &["if-modified-since", "if-unmodified-since"])?;
-    Ok(WriteConditions { if_match: tags(request, "if-match"), if_none_match: tags(request, "if-none-match") })
+    Ok(WriteConditions {
+        if_match: request.entity_tags("if-match"),
+        if_none_match: request.entity_tags("if-none-match"),
+    })
 }
 
 /// Parses the condition of a delete. S3 supports `If-Match` only.
 pub fn delete(request: &Request<'_>) -> Result<Option<String>, Error> {
     refuse_headers(request, &["if-none-match", "if-modified-since", "if-unmodified-since"])?;
-    Ok(tags(request, "if-match"))
-}
-
-/// Returns the ETags of a header. Several headers with the same name form one list (RFC 9110, section 5.3).
-fn tags(request: &Request<'_>, name: &'static str) -> Option<String> {
-    request.joined_text(name).map(|tags| tags.trim().to_owned())
+    Ok(request.entity_tags("if-match"))
 }
