@@ -341,3 +341,18 @@ async fn the_signature_of_a_url_is_checked_before_the_name_of_its_bucket() {
         (400, "InvalidBucketName".to_owned())
     );
 }
+
+#[actix_rt::test]
+async fn a_rename_meets_a_policy_for_conditional_deletes_with_the_condition_of_its_source() {
+    let server = Server::with_bucket().await;
+    let stored = server.send("PUT", "/bkt/old", &[], b"x").await;
+    server.send("PUT", "/bkt/new", &[], b"x").await;
+    let policy =
+        br#"{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":"*","Action":"s3:DeleteObject",
+        "Resource":"arn:aws:s3:::bkt/*","Condition":{"Null":{"s3:if-match":"true"}}}]}"#;
+    assert_eq!(server.send("PUT", "/bkt?policy", &[], policy).await.status, 204);
+    for (name, status) in [("if-match", 403), ("x-amz-rename-source-if-match", 200)] {
+        let headers = [("x-amz-rename-source", "old"), (name, stored.header("etag").unwrap())];
+        assert_eq!(server.send("PUT", "/bkt/new?renameObject", &headers, b"").await.status, status, "{name}");
+    }
+}

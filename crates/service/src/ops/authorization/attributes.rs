@@ -17,7 +17,7 @@ use crate::s3::object_lock::Retention;
 use crate::store::Bucket;
 use crate::store::Object;
 
-/// The attribute in the body of a request.
+/// A value that conditions read in a header, and that a request has elsewhere.
 #[derive(Clone, Copy)]
 pub(in crate::ops) enum RequestedAttribute<'a> {
     /// `None` removes the retention.
@@ -25,6 +25,8 @@ pub(in crate::ops) enum RequestedAttribute<'a> {
     LegalHold(bool),
     /// The id of a key of SSE-KMS.
     Key(&'a str),
+    /// The ETags that the source of a rename must have. `If-Match` is about its destination.
+    SourceMatch(Option<&'a str>),
 }
 
 impl OperationContext<'_> {
@@ -63,12 +65,21 @@ impl OperationContext<'_> {
     }
 
     async fn authorize_attribute(&self, attribute: RequestedAttribute<'_>) -> Result<(), Error> {
+        self.require_with(&required_permissions(&self.operation_request, self.context.request), attribute)
+            .await
+    }
+
+    /// Requires permissions for a request with this attribute.
+    pub(in crate::ops) async fn require_with(
+        &self,
+        permissions: &[RequiredPermission<'_>],
+        attribute: RequestedAttribute<'_>,
+    ) -> Result<(), Error> {
         let request = WithAttribute { request: self.context.request, attribute };
         let context = RequestContext { request: &request, ..*self.context };
-        let permissions = required_permissions(&self.operation_request, self.context.request);
         let buckets = self.buckets.borrow().clone();
         let authorizer = Authorizer { service: self.service, context: &context, buckets: &buckets };
-        authorizer.require(&permissions, RequestedChange::default()).await.map(drop)
+        authorizer.require(permissions, RequestedChange::default()).await.map(drop)
     }
 }
 
@@ -90,6 +101,7 @@ impl RequestValues for WithAttribute<'_> {
             ("x-amz-object-lock-legal-hold", A::LegalHold(false)) => "OFF".into(),
             ("x-amz-server-side-encryption", A::Key(_)) => KMS.into(),
             ("x-amz-server-side-encryption-aws-kms-key-id", A::Key(id)) => id.into(),
+            ("if-match", A::SourceMatch(tags)) => tags?.into(),
             _ if name.starts_with("x-amz-object-lock-") => return None,
             _ => self.request.header(name)?,
         })

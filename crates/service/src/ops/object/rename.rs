@@ -5,7 +5,7 @@ use crate::base::Caller;
 use crate::base::VersionId;
 use crate::ops::Error;
 use crate::ops::OperationContext;
-use crate::ops::authorization::RequestedChange;
+use crate::ops::authorization::attributes::RequestedAttribute;
 use crate::s3::condition::Conditions;
 use crate::s3::condition::WriteConditions;
 use crate::s3::error_code::ErrorCode;
@@ -71,7 +71,8 @@ async fn rename(
     }
     let name = ObjectRef { bucket: input.bucket.clone(), key: input.from.clone(), version: None };
     let permissions = [name.permission(Operation::GetObject), name.permission(Operation::DeleteObject)];
-    call.require(&permissions, RequestedChange::default()).await?;
+    let condition = RequestedAttribute::SourceMatch(input.source_conditions.if_match.as_deref());
+    call.require_with(&permissions, condition).await?;
     for _ in 0..ATTEMPTS_MAX {
         if let Some(receipt) = receipt
             && let Some(version) = call.store().receipts().written_version(receipt).await?
