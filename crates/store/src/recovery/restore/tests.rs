@@ -22,6 +22,8 @@ use crate::store::fixture::name;
 use crate::store::trash::tests::DAY;
 use crate::store::trash::tests::moment;
 use crate::store::trash::tests::with_trash;
+use crate::store::trash::undo::PastVersion;
+use crate::store::trash::undo::RestoreAction;
 
 const KEYS: [&str; 2] = ["a", "a/b"];
 
@@ -203,15 +205,32 @@ async fn a_write_during_a_restore_stays() {
         }
         fixture.put(&bucket, "busy", b"good").await;
         fixture.put(&bucket, "quiet", b"good").await;
+        fixture.put(&bucket, "deleted", b"good").await;
         let to = moment(&fixture).await;
         fixture.put(&bucket, "busy", b"bad").await;
         fixture.put(&bucket, "quiet", b"bad").await;
         fixture.store.start_restore(BucketName::new("bucket").unwrap(), to).await.unwrap();
         fixture.put(&bucket, "busy", b"later").await;
         fixture.put(&bucket, "new", b"later").await;
+        fixture.delete(&bucket, "deleted").await;
         fixture.store.finish_restores().await.unwrap();
-        for (key, content) in [("busy", "later"), ("new", "later"), ("quiet", "good")] {
+        for (key, content) in [("busy", "later"), ("new", "later"), ("quiet", "good"), ("deleted", "good")] {
             assert_eq!(fixture.get(&bucket, key).await.unwrap(), content.as_bytes(), "{key}, {versioning:?}");
         }
     }
+}
+
+#[tokio::test]
+async fn a_null_version_is_not_put_back_over_one_that_was_written_after_the_plan() {
+    let (fixture, bucket) = with_trash(DAY).await;
+    let bucket = set(&fixture, &bucket, Versioning::Suspended).await;
+    fixture.put(&bucket, "key", b"old").await;
+    delete_version(&fixture, &bucket, "key", VersionId::NULL).await;
+    let trash = fixture.store.trash();
+    let source = trash.last_removed(bucket.record.id, "key").await.unwrap().unwrap().version;
+    let action = RestoreAction::PutBack(PastVersion { record: source.record.clone(), source });
+    let started = moment(&fixture).await;
+    fixture.put(&bucket, "key", b"later").await;
+    assert!(!trash.undo(&bucket, &name("key"), &action, Some(started)).await.unwrap());
+    assert_eq!(fixture.get(&bucket, "key").await.unwrap(), b"later");
 }

@@ -76,9 +76,10 @@ impl RestoreAction {
 
     /// Returns whether the action replaces, hides or changes the latest version of its key.
     fn displaces(&self, latest: &Object, versioning: Versioning) -> bool {
+        let is_latest = |version: &records::Object| version.head.version.is_same(latest.record.head.version);
         match self {
-            Self::PutBack(_) => versioning == Versioning::Never,
-            Self::Update(updated) => updated.record.head.version.is_same(latest.record.head.version),
+            Self::PutBack(past) => versioning == Versioning::Never || is_latest(&past.record),
+            Self::Update(updated) => is_latest(&updated.record),
             Self::Copy(_) | Self::RemoveMarker(_) | Self::Delete => true,
         }
     }
@@ -123,7 +124,7 @@ impl Trash<'_> {
     }
 
     /// Returns whether an action would undo a write that is newer than the start of its restore. A date in the future is that of a
-    /// wrong clock, and proves nothing.
+    /// wrong clock, and proves nothing. A delete marker has no content to lose, and may come from the rule that the restore undoes.
     pub(crate) fn undoes_later_write(
         self,
         action: &RestoreAction,
@@ -131,10 +132,12 @@ impl Trash<'_> {
         versioning: Versioning,
         started: Option<Timestamp>,
     ) -> bool {
-        latest.zip(started).is_some_and(|(latest, started)| {
-            let written = latest.record.head.modified;
-            started < written && written <= self.store.clock.now() && action.displaces(latest, versioning)
-        })
+        latest.filter(|latest| !latest.record.head.is_delete_marker).zip(started).is_some_and(
+            |(latest, started)| {
+                let written = latest.record.head.modified;
+                started < written && written <= self.store.clock.now() && action.displaces(latest, versioning)
+            },
+        )
     }
 
     /// Commits an action of a restore that has begun at `started`. Returns `false` if the key has changed, and must be read again.
