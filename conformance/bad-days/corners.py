@@ -76,6 +76,12 @@ def erase_exactly(_: None) -> None:
         true("needs a key" in place.type("holdall trash empty photos --exact --yes", code=1), "a whole bucket is no key")
         true("1 entry" in place.type("holdall trash empty photos/plan --exact --yes"), "one key")
         true("2 entries" in place.type("holdall trash empty photos/plan --yes"), "the other keys have stayed")
+        for key in ("passport", "passport.old"):
+            record.put(key, 100)
+            record.delete([key])
+            ask(place.client(), "DELETE", "/photos")
+            ask(place.client(), "PUT", "/photos")
+        true("1 entry" in place.type("holdall trash empty photos/passport --exact --deleted --yes"), "in the older of two deleted buckets")
 
 
 @check("a refused setting of an export does not keep the others from being applied")

@@ -161,12 +161,12 @@ pub(super) fn run(args: &TrashArgs) -> anyhow::Result<()> {
             args.remote.print(&entry, text)
         }
         TrashCommand::Empty { place, exact, older_than, deleted, yes } => {
-            let (bucket, prefix) = split_place(place);
-            let path = format!("{bucket}/trash/entries?prefix={}&deleted={deleted}", encoded(prefix));
+            let path = entries_path(place, *deleted, *exact);
             remote.get::<TrashPage>(&path)?;
             let age =
                 older_than.as_ref().map(|age| format!(" that are older than {age}")).unwrap_or_default();
-            let keys = if *exact || prefix.is_empty() { "" } else { "all keys that begin with " };
+            let keys =
+                if *exact || split_place(place).1.is_empty() { "" } else { "all keys that begin with " };
             confirm(
                 *yes,
                 "empty",
@@ -174,7 +174,6 @@ pub(super) fn run(args: &TrashArgs) -> anyhow::Result<()> {
                     "This deletes the entries of {keys}{place} in the trash{age}. That cannot be undone."
                 ),
             )?;
-            let path = if *exact { format!("{path}&exact=true") } else { path };
             let emptied = empty(&mut remote, &path, older_than.as_deref().unwrap_or("0s"))?;
             args.remote.print(
                 &emptied,
@@ -194,12 +193,15 @@ pub(super) fn run(args: &TrashArgs) -> anyhow::Result<()> {
     }
 }
 
-/// Returns whether a deleted bucket with the name of a place has entries there, or of exactly that key.
+/// Returns the path of the entries of a place.
+fn entries_path(place: &str, deleted: bool, is_exact: bool) -> String {
+    let ((bucket, prefix), exact) = (split_place(place), if is_exact { "&exact=true" } else { "" });
+    format!("{bucket}/trash/entries?prefix={}&deleted={deleted}{exact}", encoded(prefix))
+}
+
+/// Returns whether a deleted bucket with the name of a place has entries there.
 fn has_deleted_entries(remote: &mut AdminClient, place: &str, is_exact: bool) -> bool {
-    let (bucket, prefix) = split_place(place);
-    let page =
-        remote.get::<TrashPage>(&format!("{bucket}/trash/entries?prefix={}&deleted=true", encoded(prefix)));
-    page.is_ok_and(|page| page.entries.iter().any(|entry| !is_exact || entry.key == prefix))
+    remote.get::<TrashPage>(&entries_path(place, true, is_exact)).is_ok_and(|page| !page.entries.is_empty())
 }
 
 /// The same, but only if a new bucket has the name now.
@@ -226,8 +228,7 @@ fn list_buckets(remote: &mut AdminClient, options: &RemoteArgs) -> anyhow::Resul
 
 /// Prints each page as soon as it arrives, because a trash can be large.
 fn list_entries(remote: &mut AdminClient, json: bool, place: &str, deleted: bool) -> anyhow::Result<()> {
-    let (bucket, prefix) = split_place(place);
-    let path = format!("{bucket}/trash/entries?prefix={}&deleted={deleted}", encoded(prefix));
+    let path = entries_path(place, deleted, false);
     let (mut after, mut count) = (Some(String::new()), 0);
     while let Some(query) = after {
         let page: TrashPage = remote.get(&format!("{path}{query}"))?;

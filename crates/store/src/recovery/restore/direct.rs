@@ -8,7 +8,7 @@ use crate::s3::name::BucketName;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Unthrottled;
-use crate::store::trash::expiry::KeySelection;
+use crate::store::trash::entries::KeySelection;
 
 use super::request::TimeRestore;
 

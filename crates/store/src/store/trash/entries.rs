@@ -31,6 +31,26 @@ pub struct TrashEntry {
     pub version: Object,
 }
 
+/// The keys whose entries are listed or deleted.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum KeySelection<'a> {
+    Prefix(&'a str),
+    Exact(&'a str),
+}
+
+impl KeySelection<'_> {
+    pub(crate) const ALL: Self = Self::Prefix("");
+}
+
+impl std::fmt::Display for KeySelection<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Prefix(prefix) => write!(f, "{prefix}*"),
+            Self::Exact(key) => f.write_str(key),
+        }
+    }
+}
+
 impl Trash<'_> {
     /// Gives the content of a version that a transaction removes to a new entry.
     pub(in crate::store) async fn keep_version(
@@ -126,7 +146,22 @@ impl Trash<'_> {
         after: Option<&TrashKey>,
         limit: usize,
     ) -> Result<Vec<TrashEntry>, Error> {
-        self.scan(trash::entries_from(bucket, prefix), after.map(TrashKey::entry), limit).await
+        self.selected(bucket, KeySelection::Prefix(prefix), after, limit).await
+    }
+
+    /// The same for any selection of keys.
+    pub async fn selected(
+        self,
+        bucket: BucketId,
+        keys: KeySelection<'_>,
+        after: Option<&TrashKey>,
+        limit: usize,
+    ) -> Result<Vec<TrashEntry>, Error> {
+        let rows = match keys {
+            KeySelection::Prefix(prefix) => trash::entries_from(bucket, prefix),
+            KeySelection::Exact(key) => trash::entries_of(bucket, key),
+        };
+        self.scan(rows, after.map(TrashKey::entry), limit).await
     }
 
     /// Returns one entry.

@@ -15,6 +15,7 @@ use crate::meta::records::TrashSize;
 use crate::store::Error;
 use crate::store::Object;
 use crate::store::trash::Trash;
+use crate::store::trash::entries::KeySelection;
 use crate::store::trash::entries::TrashEntry;
 use crate::sys::failpoint::failpoint;
 
@@ -23,24 +24,6 @@ const BATCH: usize = 500;
 
 /// Number of parts from which a transaction takes no further entry.
 const PARTS_PER_COMMIT: usize = 2000;
-
-/// The keys whose entries are deleted.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum KeySelection<'a> {
-    Prefix(&'a str),
-    Exact(&'a str),
-}
-
-impl KeySelection<'_> {
-    pub(crate) const ALL: Self = Self::Prefix("");
-
-    fn entries(self, bucket: BucketId) -> RowKey {
-        match self {
-            Self::Prefix(prefix) => trash::entries_from(bucket, prefix),
-            Self::Exact(key) => trash::entries_of(bucket, key),
-        }
-    }
-}
 
 impl Trash<'_> {
     /// Returns the id and the name of the next bucket that has entries, in the order of ids. It may have been deleted.
@@ -92,7 +75,7 @@ impl Trash<'_> {
         until: Timestamp,
         after: Option<&TrashKey>,
     ) -> Result<(TrashSize, Option<TrashKey>), Error> {
-        let mut entries = self.scan(keys.entries(bucket), after.map(TrashKey::entry), BATCH).await?;
+        let mut entries = self.selected(bucket, keys, after, BATCH).await?;
         let next = entries.get(BATCH - 1).map(|last| last.name.clone());
         entries.retain(|entry| entry.name.id.at <= until);
         // The other keys keep their history.

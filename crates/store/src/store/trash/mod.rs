@@ -11,7 +11,7 @@
 
 pub mod buckets;
 pub mod entries;
-pub mod expiry;
+pub(crate) mod expiry;
 mod history;
 pub(crate) mod undo;
 

@@ -25,8 +25,8 @@ use crate::store::TrashKey;
 use crate::store::TrashKind;
 use crate::store::records;
 use crate::store::records::BucketTrash;
+use crate::store::trash::entries::KeySelection;
 use crate::store::trash::entries::TrashEntry;
-use crate::store::trash::expiry::KeySelection;
 
 /// Buckets or entries of a page.
 const PAGE: usize = 1000;
@@ -48,6 +48,16 @@ pub(in crate::api::admin) async fn owner_if_allowed(
     let is_allowed =
         configured::<BucketTrash>(&bucket.record)?.is_some_and(|setting| setting.owner_may_empty);
     Ok(is_allowed.then(|| bucket.record.owner.clone()))
+}
+
+/// Reads the parameters `prefix` and `exact`.
+fn selection<'a>(prefix: Option<&'a str>, exact: Option<&str>) -> Result<KeySelection<'a>, AdminError> {
+    match (prefix.unwrap_or_default(), exact) {
+        (prefix, None | Some("false")) => Ok(KeySelection::Prefix(prefix)),
+        ("", Some("true")) => Err(AdminError::invalid("exact needs a key")),
+        (key, Some("true")) => Ok(KeySelection::Exact(key)),
+        _ => Err(AdminError::invalid("exact must be true or false")),
+    }
 }
 
 impl RecoveryRequest<'_> {
@@ -97,11 +107,12 @@ impl RecoveryRequest<'_> {
     }
 
     pub(super) async fn list_entries(&self) -> Result<HttpResponse, AdminError> {
-        let [prefix, after, deleted] = self.request.parameters(["prefix", "after", "deleted"])?;
-        let prefix = prefix.unwrap_or_default();
-        let bucket = self.trash_of(deleted.as_deref(), &prefix).await?;
+        let [prefix, after, deleted, exact] =
+            self.request.parameters(["prefix", "after", "deleted", "exact"])?;
+        let keys = selection(prefix.as_deref(), exact.as_deref())?;
+        let bucket = self.trash_of(deleted.as_deref(), keys).await?;
         let after = after.map(|after| position(bucket, &after)).transpose()?;
-        let entries = self.store.trash().list(bucket, &prefix, after.as_ref(), PAGE).await?;
+        let entries = self.store.trash().selected(bucket, keys, after.as_ref(), PAGE).await?;
         let next = entries.get(PAGE - 1).map(|last| token(&last.name));
         let entries = entries
             .into_iter()
@@ -114,22 +125,12 @@ impl RecoveryRequest<'_> {
     pub(super) async fn empty_trash(&self) -> Result<HttpResponse, AdminError> {
         let [prefix, after, until, deleted, exact] =
             self.request.parameters(["prefix", "after", "until", "deleted", "exact"])?;
-        let prefix = prefix.unwrap_or_default();
-        let (keys, wildcard) = match exact.as_deref() {
-            None | Some("false") => (KeySelection::Prefix(&prefix), "*"),
-            Some("true") if prefix.is_empty() => return Err(AdminError::invalid("exact needs a key")),
-            Some("true") => (KeySelection::Exact(&prefix), ""),
-            Some(_) => return Err(AdminError::invalid("exact must be true or false")),
-        };
-        let (bucket, now) = (self.trash_of(deleted.as_deref(), &prefix).await?, self.store.now());
+        let keys = selection(prefix.as_deref(), exact.as_deref())?;
+        let (bucket, now) = (self.trash_of(deleted.as_deref(), keys).await?, self.store.now());
         let after = after.map(|after| position(bucket, &after)).transpose()?;
         let until = until.map_or(Ok(now), |until| self.time(&until))?.min(now);
         let (size, next) = self.store.trash().empty((bucket, keys), until, after.as_ref()).await?;
-        self.store.audit().audit_emptying(
-            "EmptyTrash",
-            &format!("{}/{prefix}{wildcard}", self.bucket_name()?),
-            size,
-        );
+        self.store.audit().audit_emptying("EmptyTrash", &format!("{}/{keys}", self.bucket_name()?), size);
         if next.is_none() {
             self.wake("trash");
         }
@@ -180,8 +181,8 @@ impl RecoveryRequest<'_> {
     }
 
     /// Returns the bucket with the name in the path. If there is none, or if `deleted` is true, it is the last deleted one
-    /// with entries below the prefix.
-    async fn trash_of(&self, deleted: Option<&str>, prefix: &str) -> Result<BucketId, AdminError> {
+    /// with entries of these keys.
+    async fn trash_of(&self, deleted: Option<&str>, keys: KeySelection<'_>) -> Result<BucketId, AdminError> {
         let wants_deleted = deleted
             .map_or(Ok(false), str::parse)
             .map_err(|_| AdminError::invalid("deleted must be true or false"))?;
@@ -192,7 +193,7 @@ impl RecoveryRequest<'_> {
         let mut found = None;
         for deleted in self.store.trash().deleted_buckets(Some(name.as_str())).await? {
             if found.is_none()
-                || !self.store.trash().list(deleted.bucket.id, prefix, None, 1).await?.is_empty()
+                || !self.store.trash().selected(deleted.bucket.id, keys, None, 1).await?.is_empty()
             {
                 found = Some(deleted.bucket.id);
             }
