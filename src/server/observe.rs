@@ -67,11 +67,13 @@ pub(super) fn check_trial(given: &[PathBuf]) -> Result<(), Error> {
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let observed = observe_all(&disk, &Vec::from_iter(given.iter().map(|path| absolute_path(path))))?;
     let rosters = observed.iter().filter(|found| found.is_given).flat_map(|found| &found.roster);
-    let places =
-        Vec::from_iter(rosters.flat_map(Roster::belonging).map(|member| resolve_links(&member.path)));
+    let members = Vec::from_iter(rosters.flat_map(Roster::belonging));
+    let places = Vec::from_iter(members.iter().map(|member| resolve_links(&member.path)));
     // A server opens the given volumes, and those of their rosters that have no given copy.
     let is_opened = |found: &&ObservedDirectory| {
-        found.state.is_volume() && (found.is_given || copy_of(&observed, found).is_none())
+        let DirectoryState::Formatted { volume, .. } = found.state else { return false };
+        found.is_given
+            || copy_of(&observed, found).is_none() && members.iter().any(|member| member.volume == volume)
     };
     let in_place = Vec::from_iter(
         observed.iter().filter(is_opened).map(|found| places.contains(&resolve_links(&found.path))),
