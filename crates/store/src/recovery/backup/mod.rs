@@ -90,10 +90,8 @@ impl Backups<'_> {
             ));
         }
         let repository = self.claim_target(target, is_known, options.takes_over).await?;
-        let includes_archived = match options.includes_archived {
-            None if !is_known => Some(repository.newest_sound_manifest().await?.origin.includes_archived),
-            given => given,
-        };
+        let had_archived = (!is_known || options.takes_over)
+            && repository.newest_sound_manifest().await?.origin.includes_archived;
         let (sealed, now) = (self.seal(target)?, self.store.clock.now());
         let change = |old: Option<BackupPlan>| {
             let old = old.unwrap_or_else(|| BackupPlan { created: now, ..BackupPlan::default() });
@@ -104,7 +102,7 @@ impl Backups<'_> {
                 keep: options.keep.or(old.keep),
                 periods: std::array::from_fn(|kind| options.periods[kind].unwrap_or(old.periods[kind])),
                 reads_back: options.reads_back,
-                includes_archived: includes_archived.unwrap_or(old.includes_archived),
+                includes_archived: options.includes_archived.unwrap_or(old.includes_archived || had_archived),
                 verified: old.verified.filter(|_| old.repository == repository.salt),
                 requested: Some(now),
                 repository: repository.salt.clone(),
