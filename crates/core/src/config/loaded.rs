@@ -59,10 +59,13 @@ impl Loaded {
         Self { config: Config::defaults(machine), warnings, notes, values: BTreeMap::new() }
     }
 
-    /// Records why the server will run without something that the settings ask for.
-    pub(super) fn leave_out(&mut self, reason: String) {
-        self.warnings.push(reason.clone());
-        self.config.left_out.push(reason);
+    /// Records that the server will run without something that the settings ask for. The cause, which follows a colon, can quote
+    /// a value, so only the log gets it.
+    pub(super) fn leave_out(&mut self, warning: String) {
+        self.config
+            .left_out
+            .extend(warning.split(": ").next().map(|what| format!("{what}; the log has the cause")));
+        self.warnings.push(warning);
     }
 
     /// Returns whether a source names volumes or engines, so that the storage is not the default.

@@ -218,7 +218,7 @@ pub struct Config {
     pub is_like_minio: bool,
     /// Behaviour of mocks, for a temporary server.
     pub temporary: TemporarySettings,
-    /// Why configured sign-ins and targets are left out. The server starts without them, and its status says so.
+    /// The configured sign-ins and targets that are left out. The server starts without them, and its status says so.
     pub left_out: Vec<String>,
 }
 

@@ -60,7 +60,11 @@ fn variables_without_an_effect_are_named() {
         );
         assert_eq!(loaded.config.sign_in.ldap.is_some(), is_on, "{name}");
         assert_eq!(
-            loaded.config.left_out == loaded.warnings,
+            loaded
+                .config
+                .left_out
+                .iter()
+                .any(|what| what.starts_with("MINIO_IDENTITY_") && !what.contains(reason)),
             !is_on || name.ends_with("CONFIG_URL"),
             "{name}"
         );
