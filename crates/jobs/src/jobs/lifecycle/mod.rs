@@ -230,6 +230,10 @@ impl LifecycleJob {
             let (due, later): (Vec<_>, Vec<_>) = actions.into_iter().partition(|action| action.at <= now);
             let mut checks: Vec<Timestamp> = later.iter().map(|action| action.at).collect();
             for action in &due {
+                // A page of keys takes long, and the rule may have been removed to stop it.
+                if !self.is_current(&bucket_rules.bucket).await? {
+                    return Ok(Some(now));
+                }
                 if self.run(bucket_rules, &key, action).await? == ActionOutcome::CheckAgain {
                     checks.push(self.store.calendar().next_day(self.clock.now()));
                 }
@@ -237,6 +241,12 @@ impl LifecycleJob {
             next_check = checks.into_iter().chain(next_check).min();
         }
         Ok(next_check)
+    }
+
+    /// Returns whether the row of a bucket is unchanged.
+    async fn is_current(&self, bucket: &Bucket) -> Result<bool, Error> {
+        let Ok(name) = BucketName::new(bucket.record.name.as_str()) else { return Ok(false) };
+        Ok(self.store.buckets().get(&name).await?.is_some_and(|now| now.revision == bucket.revision))
     }
 
     async fn run(

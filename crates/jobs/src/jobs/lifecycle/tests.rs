@@ -226,3 +226,20 @@ async fn a_preview_lists_the_actions() {
     let own = PreviewOptions { now: SystemClock.now(), days: 9, ..PreviewOptions::default() };
     assert_eq!(preview(&fixture.store, &name, own).await.unwrap(), Some(Preview::default()));
 }
+
+#[tokio::test]
+async fn a_rule_that_was_removed_deletes_no_further_key_of_its_page() {
+    let fixture = Fixture::new(1, 1);
+    let due = rules("<Expiration><Date>2020-01-01T00:00:00Z</Date></Expiration>");
+    let bucket = fixture.configure(&*fixture.bucket("bucket").await, |row| row.configure(&due)).await;
+    for key in ["old/1", "old/2"] {
+        fixture.put(&bucket, key, b"x").await;
+    }
+    let keys = bucket.record.key_expirations(&due.0).unwrap();
+    let loaded = BucketWithRules { bucket: Arc::clone(&bucket), rules: due.0, keys };
+    let job = LifecycleJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock));
+    job.apply_rules(&loaded, "old/1").await.unwrap();
+    fixture.configure(&bucket, |row| row.forget::<BucketLifecycle>()).await;
+    assert!(job.apply_rules(&loaded, "old/2").await.unwrap().is_some(), "it is checked again");
+    assert_eq!(versions(&fixture, &bucket).await, [("old/2".to_owned(), false)]);
+}
