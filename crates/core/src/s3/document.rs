@@ -108,9 +108,10 @@ fn deletion(root: &Element) -> Result<Delete, Malformed> {
 
 fn deleted_object(object: &Element) -> Result<DeletedObject, Malformed> {
     let key = object.text_of("Key").ok_or(Malformed)?.to_owned();
-    let given =
-        |name| object.text_of(name).map(|text| text.trim().to_owned()).filter(|text| !text.is_empty());
-    Ok(DeletedObject { key, version: given("VersionId"), etag: given("ETag") })
+    let given = |name| object.text_of(name).map(|text| text.trim().to_owned());
+    // Some clients write an empty version id for "none". An empty ETag is a condition that no object meets.
+    let version = given("VersionId").filter(|version| !version.is_empty());
+    Ok(DeletedObject { key, version, etag: given("ETag") })
 }
 
 /// A CreateBucket request.

@@ -356,3 +356,16 @@ async fn a_rename_meets_a_policy_for_conditional_deletes_with_the_condition_of_i
         assert_eq!(server.send("PUT", "/bkt/new?renameObject", &headers, b"").await.status, status, "{name}");
     }
 }
+
+#[actix_rt::test]
+async fn an_empty_etag_is_a_condition_that_fails() {
+    let server = Server::with_bucket().await;
+    server.send("PUT", "/bkt/k", &[], b"kept").await;
+    assert_eq!(server.send("DELETE", "/bkt/k", &[("if-match", "")], b"").await.status, 412);
+    for etag in ["<ETag/>", "<ETag> </ETag>"] {
+        let body = format!("<Delete><Object><Key>k</Key>{etag}</Object></Delete>");
+        let reply = server.send("POST", "/bkt?delete", &[], body.as_bytes()).await;
+        assert!(reply.text().contains("<Code>PreconditionFailed</Code>"), "{}", reply.text());
+    }
+    assert_eq!(server.send("GET", "/bkt/k", &[], b"").await.text(), "kept");
+}
