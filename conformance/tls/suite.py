@@ -1,9 +1,11 @@
 """Tests of boto3 and aws-cli over HTTPS, on a server of its own."""
 
 import atexit
+import http.client
 import os
 import shutil
 import signal
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -103,6 +105,23 @@ def secure(https):
     customer_key = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
     https.s3.put_object(Bucket="photos", Key="secret", Body=b"x", **customer_key)
     equal(https.s3.get_object(Bucket="photos", Key="secret", **customer_key)["Body"].read(), b"x")
+
+
+@check("a policy can require TLS 1.3")
+def version(https):
+    https.s3.create_bucket(Bucket="modern")
+    https.s3.put_object(Bucket="modern", Key="a", Body=b"x")
+    policy = """{"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Principal": "*", "Action": "s3:*",
+        "Resource": "arn:aws:s3:::modern/*", "Condition": {"NumericLessThan": {"s3:TlsVersion": 1.3}}}]}"""
+    https.s3.put_bucket_policy(Bucket="modern", Policy=policy)
+    url = https.s3.generate_presigned_url("get_object", {"Bucket": "modern", "Key": "a"})
+    for highest, status in ((ssl.TLSVersion.TLSv1_2, 403), (ssl.TLSVersion.TLSv1_3, 200)):
+        context = ssl.create_default_context(cafile=https.trusted)
+        context.maximum_version = highest
+        connection = http.client.HTTPSConnection("localhost", https.server.port, context=context)
+        connection.request("GET", url.removeprefix(https.endpoint))
+        equal(connection.getresponse().status, status)
+        connection.close()
 
 
 @check("aws-cli uploads and downloads in parts, and presigns https URLs")

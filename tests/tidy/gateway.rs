@@ -13,11 +13,12 @@ const FRONT_ENDS: [&str; 3] = ["src/api/", "src/console/", "src/http/"];
 const ADMIN: &str = "src/api/admin/";
 
 /// Code that gets a context for `ops` or does a step of admission.
-const STEPS: [&str; 10] = [
+const STEPS: [&str; 11] = [
     "RequestContext {",
     ".operator(",
     "service.call(",
     "zip::run(",
+    "zip::start(",
     "look_up_caller(",
     "record_key_use(",
     "check_address(",
@@ -59,4 +60,20 @@ fn each_entrance_has_its_own_variant() {
     assert!(named.len() >= 10, "{named:?}");
     let twice = named.windows(2).filter(|pair| pair[0] == pair[1]);
     report(twice.map(|pair| format!("Entrance::{} is used twice; add a variant", pair[0])).collect());
+}
+
+fn views_without_endpoint(path: &str, code: &str) -> Vec<String> {
+    let is_checked =
+        ["src/ops/", "src/iam/"].iter().any(|folder| path.starts_with(folder)) && !path.ends_with("tests.rs");
+    let is_incomplete = code.matches("RequestValues for ").count() > code.matches("fn endpoint(").count();
+    let problem =
+        format!("{path}: implement `RequestValues::endpoint`, or a Deny on region or TLS has no effect");
+    Vec::from_iter((is_checked && is_incomplete).then_some(problem))
+}
+
+/// The trait is released, so the method has a default and the compiler does not ask for it.
+#[test]
+fn each_view_of_a_request_keeps_its_endpoint() {
+    report(each_source(views_without_endpoint));
+    assert_eq!(views_without_endpoint("src/ops/view.rs", "impl RequestValues for View {}").len(), 1);
 }

@@ -19,6 +19,20 @@ pub trait RequestValues {
     fn lineage(&self) -> Option<&Lineage> {
         None
     }
+    /// Returns where the request has arrived. A view of another request must return the endpoint of that request.
+    #[doc(hidden)]
+    fn endpoint(&self) -> Option<RequestEndpoint<'_>> {
+        None
+    }
+}
+
+/// Properties of the server and the connection on which a request has arrived.
+#[derive(Debug, Clone, Copy)]
+pub struct RequestEndpoint<'a> {
+    /// `aws:RequestedRegion`: the region of the deployment. The region of a signature is the client's choice.
+    pub region: &'a str,
+    /// `s3:TlsVersion`, such as `1.3`; `None` without TLS.
+    pub tls_version: Option<&'static str>,
 }
 
 /// For accesses that do not come from an HTTP request: no headers and no parameters.

@@ -38,6 +38,7 @@ pub use authorized::authorize_one;
 pub use authorized::defer_authorization;
 pub use condition_context::ConditionContext;
 pub use condition_context::NoRequestValues;
+pub use condition_context::RequestEndpoint;
 pub use condition_context::RequestValues;
 pub use decision::Decision;
 pub use decision::PolicySource;

@@ -8,6 +8,7 @@ use std::task::Context;
 use std::task::Poll;
 use std::task::ready;
 
+use rustls::ProtocolVersion;
 use tokio::io::AsyncRead;
 use tokio::io::AsyncWrite;
 use tokio::io::Interest;
@@ -29,6 +30,12 @@ impl Socket {
     /// Returns whether the connection uses TLS.
     pub const fn uses_tls(&self) -> bool {
         matches!(self, Self::Tls(_))
+    }
+
+    /// Returns whether the connection uses TLS 1.3.
+    #[doc(hidden)]
+    pub fn uses_tls_13(&self) -> bool {
+        matches!(self, Self::Tls(stream) if stream.get_ref().1.protocol_version() == Some(ProtocolVersion::TLSv1_3))
     }
 
     /// Returns the TCP connection.

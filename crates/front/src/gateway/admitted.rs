@@ -6,7 +6,6 @@
 
 use std::borrow::Cow;
 use std::cell::Cell;
-use std::sync::Arc;
 
 use super::Arrival;
 use super::ClientInfo;
@@ -15,11 +14,11 @@ use super::proof::VerifiedSender;
 use super::rate_limit::ByteAccounts;
 use super::rate_limit::RETRY_AFTER;
 use super::refusal::denies_access;
-use super::request::latin1;
 use super::request_queue::RequestTurn;
 use crate::base::Identity;
 use crate::base::Lineage;
 use crate::ops::ClaimedCaller;
+use crate::ops::LastingAccess;
 use crate::ops::OperationContext;
 use crate::ops::OperationRequest;
 use crate::ops::RequestBuckets;
@@ -27,6 +26,7 @@ use crate::ops::RequestContext;
 use crate::ops::Service;
 use crate::ops::object::zip;
 use crate::ops::object::zip::ZipStream;
+use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
@@ -65,13 +65,21 @@ pub struct PendingOperation<'a, 'r> {
     context: RequestContext<'a>,
 }
 
-/// Headers and parameters of a call, with the lineage of the credentials that were verified for it.
-struct CallValues<'a> {
+/// Headers and parameters of a request, with what only the gateway knows about it.
+pub struct AdmittedValues<'a> {
     request: &'a dyn RequestValues,
     lineage: Option<&'a Lineage>,
+    endpoint: RequestEndpoint<'a>,
 }
 
-impl RequestValues for CallValues<'_> {
+impl<'a> AdmittedValues<'a> {
+    pub(super) fn new(gateway: &'a Gateway, arrival: &Arrival<'a>, caller: &'a ClaimedCaller) -> Self {
+        let endpoint = RequestEndpoint { region: gateway.service.region(), tls_version: arrival.tls_version };
+        Self { request: arrival.request, lineage: caller.lineage(), endpoint }
+    }
+}
+
+impl RequestValues for AdmittedValues<'_> {
     fn header(&self, name: &str) -> Option<Cow<'_, str>> {
         self.request.header(name)
     }
@@ -82,6 +90,10 @@ impl RequestValues for CallValues<'_> {
 
     fn lineage(&self) -> Option<&Lineage> {
         self.lineage
+    }
+
+    fn endpoint(&self) -> Option<RequestEndpoint<'_>> {
+        Some(self.endpoint)
     }
 }
 
@@ -112,11 +124,16 @@ impl<'r> Admitted<'r> {
         self.arrival.client
     }
 
+    /// Returns the values that conditions of policies read, with the headers and parameters of `request`.
+    pub fn values<'a>(&'a self, request: &'a dyn RequestValues) -> AdmittedValues<'a> {
+        AdmittedValues { request, ..AdmittedValues::new(self.gateway, &self.arrival, self.caller()) }
+    }
+
     /// Prepares an operation of S3. Conditions of policies read `values`.
     pub fn operation<'a>(
         &'a self,
         operation: Operation,
-        values: &'a dyn RequestValues,
+        values: &'a AdmittedValues<'a>,
     ) -> PendingOperation<'a, 'r> {
         PendingOperation { admitted: self, context: self.context(operation.name(), values) }
     }
@@ -133,7 +150,7 @@ impl<'r> Admitted<'r> {
             self.count()?;
         }
         let (limiter, arrival) = (&self.gateway.limiter, Arrival { operation: name, ..self.arrival });
-        let values = CallValues { request: arrival.request, lineage: self.sender.caller.lineage() };
+        let values = self.values(arrival.request);
         match run(&self.gateway.service, self.context(name, &values)).await {
             Err(error) if is_anonymous && denies_access(error.code) => {
                 Err(match error.code == ErrorCode::AccessDenied && AUDITED_BY_IAM.contains(&name) {
@@ -154,30 +171,14 @@ impl<'r> Admitted<'r> {
 
     /// Starts an archive of these keys and folders. The archive authorizes each of its objects.
     pub async fn zip(&self, bucket: BucketName, items: Vec<String>) -> Result<ZipStream, Error> {
-        let (arrival, VerifiedSender { identity, caller, signed, .. }) = (self.arrival, &self.sender);
-        let header = |name: &'static str| Some((name, latin1(arrival.request.bytes(name)?).into_owned()));
-        let input = zip::Input {
-            bucket,
-            items,
-            credentials: None,
-            identity: identity.clone(),
-            caller: caller.clone(),
-            source_ip: arrival.client.address,
-            is_secure: arrival.client.is_secure,
-            signed: *signed,
-            request_id: arrival.id,
-            headers: ["user-agent", "referer"].into_iter().filter_map(header).collect(),
-        };
-        let archive = zip::run(Arc::clone(&self.gateway.service), input).await?;
+        let values = self.values(self.arrival.request);
+        let access = LastingAccess::new(&self.gateway.service, self.caller(), &self.context("", &values));
+        let archive = zip::start(access, bucket, items).await?;
         self.count()?;
         Ok(archive)
     }
 
-    pub(super) fn context<'a>(
-        &'a self,
-        operation: &'a str,
-        request: &'a dyn RequestValues,
-    ) -> RequestContext<'a> {
+    fn context<'a>(&'a self, operation: &'a str, request: &'a AdmittedValues<'a>) -> RequestContext<'a> {
         let VerifiedSender { identity, caller, signed, .. } = &self.sender;
         RequestContext {
             identity,

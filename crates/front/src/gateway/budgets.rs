@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::Admitted;
+use crate::iam::budget_holder;
 use crate::ops::Error;
 use crate::store::budget::Budget;
 use crate::store::budget::BudgetLimits;
@@ -71,6 +72,6 @@ impl Admitted<'_> {
     }
 
     fn holder(&self) -> String {
-        self.context("", self.arrival.request).budget_holder()
+        budget_holder(self.identity(), self.client().address)
     }
 }

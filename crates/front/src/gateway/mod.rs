@@ -90,6 +90,7 @@ pub struct Arrival<'a> {
     pub action: &'a str,
     pub target: &'a Target,
     has_local_bucket_host: bool,
+    tls_version: Option<&'static str>,
 }
 
 impl<'a> Arrival<'a> {
@@ -109,6 +110,7 @@ impl<'a> Arrival<'a> {
             action: Operation::Iam.action(),
             target: NO_TARGET,
             has_local_bucket_host: false,
+            tls_version: None,
         }
     }
 
@@ -123,6 +125,7 @@ impl<'a> Arrival<'a> {
             action,
             target: &route.target,
             has_local_bucket_host: log.has_local_bucket_host,
+            tls_version: log.tls_version,
         }
     }
 }
@@ -187,7 +190,10 @@ impl Gateway {
         (log.entrance, log.operation) = (Some(entrance), route.map(|route| route.operation));
         let arrival = match route {
             Some(route) => Arrival::of_route(route, request, log),
-            None => Arrival::of_call(entrance.name(), request, log.id(), log.client),
+            None => Arrival {
+                tls_version: log.tls_version,
+                ..Arrival::of_call(entrance.name(), request, log.id(), log.client)
+            },
         };
         let refuse = |error| arrival.refuse(&self.limiter, None, error);
         self.count_address(log).map_err(refuse)?;

@@ -8,6 +8,7 @@ use zeroize::Zeroizing;
 
 use super::Arrival;
 use super::Gateway;
+use super::admitted::AdmittedValues;
 use super::request::latin1;
 use super::signed_host;
 use crate::auth::AuthenticatedForm;
@@ -249,10 +250,11 @@ impl Proof for BasicCredentials<'_> {
         let (login, secret) = basic_credentials(arrival).ok_or_else(|| challenge(missing()))?;
         let checked = gateway.service.iam().authenticate_basic(&login, &secret, arrival.client.address).await;
         let basic = checked.map_err(challenge)?;
+        let values = AdmittedValues::new(gateway, arrival, &basic.caller);
         let context = RequestContext {
             identity: &basic.identity,
             permissions: basic.caller.permissions(&basic.identity),
-            request: arrival.request,
+            request: &values,
             source_ip: arrival.client.address,
             is_secure: arrival.client.is_secure,
             signed: None,

@@ -71,6 +71,8 @@ pub struct RequestLog {
     pub bucket: Option<Arc<Bucket>>,
     /// Address and TLS state of the client.
     pub client: ClientInfo,
+    /// Version of TLS that the client has used.
+    pub(crate) tls_version: Option<&'static str>,
     /// Identity of the caller; `None` until the request is authenticated.
     pub identity: Option<Identity>,
     /// Senders whose byte limits the request is charged to.
@@ -138,6 +140,7 @@ impl RequestLog {
             has_local_bucket_host: false,
             bucket: None,
             client,
+            tls_version: None,
             identity: None,
             bill: ByteAccounts::default(),
             operation: None,

@@ -17,6 +17,7 @@ use bytes::Bytes;
 
 use super::body::request_body::RequestBody;
 use super::guard::SocketBody;
+use super::head::tls_version;
 use super::reply::Reply;
 use super::reply::ReplyBody;
 use super::reply::stream::LengthOnly;
@@ -55,7 +56,8 @@ pub async fn serve(
     head: &HttpRequest,
     payload: dev::Payload,
 ) -> HttpResponse {
-    let log = gateway.begin_log(gateway.limiter.client(head), head);
+    let mut log = gateway.begin_log(gateway.limiter.client(head), head);
+    log.tls_version = tls_version(head, log.client);
     let (scope, id, peer) = (log.scope().clone(), log.id(), head.conn_data::<Rc<Peer>>());
     let mut served = pin!(serve_logged(gateway, front_end, head, payload, log));
     poll_fn(|cx| {

@@ -88,6 +88,18 @@ impl ClientInfo {
 /// Data of connections that use TLS.
 pub struct UsesTls;
 
+/// Data of connections that use TLS 1.3.
+pub(super) struct UsesTls13;
+
+/// Returns the version of TLS that a client has used. A proxy does not report it, so its clients count with the lowest version
+/// that the listeners accept.
+pub(super) fn tls_version(head: &HttpRequest, client: ClientInfo) -> Option<&'static str> {
+    client.is_secure.then(|| {
+        let is_proxied = client.proxied_scheme.is_some() && head.headers().contains_key("x-forwarded-proto");
+        if !is_proxied && head.conn_data::<UsesTls13>().is_some() { "1.3" } else { "1.2" }
+    })
+}
+
 /// Returns the items of a comma-separated header over all its lines, the last item first.
 fn list_values<'a>(headers: &'a HeaderMap, name: &str) -> impl Iterator<Item = &'a str> {
     let lines = headers.get_all(name).rev().map(|value| std::str::from_utf8(value.as_bytes()).unwrap_or("?"));

@@ -98,7 +98,7 @@ impl IamService {
     }
 
     /// Returns the id of the account with this canonical id.
-    pub(super) async fn account_of(&self, canonical_id: &str) -> Result<Option<AccountId>, Error> {
+    pub(crate) async fn account_of(&self, canonical_id: &str) -> Result<Option<AccountId>, Error> {
         if canonical_id == MAIN_CANONICAL_ID {
             return Ok(Some(AccountId::MAIN));
         }

@@ -13,6 +13,7 @@ use super::Service;
 use crate::base::Identity;
 use crate::base::RequestId;
 use crate::base::SignatureInfo;
+use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
 use crate::s3::error_code::ErrorCode;
@@ -28,6 +29,7 @@ pub struct LastingAccess {
     pub caller: ClaimedCaller,
     pub source_ip: Option<IpAddr>,
     pub is_secure: bool,
+    pub tls_version: Option<&'static str>,
     pub signed: Option<SignatureInfo>,
     pub request_id: RequestId,
     pub headers: Vec<(&'static str, String)>,
@@ -58,6 +60,7 @@ impl LastingAccess {
             caller: caller.clone(),
             source_ip: context.source_ip,
             is_secure: context.is_secure,
+            tls_version: context.request.endpoint().and_then(|endpoint| endpoint.tls_version),
             signed: context.signed,
             request_id: context.request_id,
             headers: KEPT_HEADERS.into_iter().filter_map(header).collect(),
@@ -95,7 +98,8 @@ impl LastingAccess {
 
     /// Returns the values of a request with this `prefix`.
     pub(super) fn values<'a>(&'a self, prefix: Option<&'a str>) -> KeptValues<'a> {
-        KeptValues { headers: &self.headers, prefix }
+        let endpoint = RequestEndpoint { region: self.service.region(), tls_version: self.tls_version };
+        KeptValues { headers: &self.headers, prefix, endpoint }
     }
 
     /// Returns the context of an operation.
@@ -121,6 +125,7 @@ impl LastingAccess {
 pub(super) struct KeptValues<'a> {
     headers: &'a [(&'static str, String)],
     prefix: Option<&'a str>,
+    endpoint: RequestEndpoint<'a>,
 }
 
 impl RequestValues for KeptValues<'_> {
@@ -130,5 +135,9 @@ impl RequestValues for KeptValues<'_> {
 
     fn parameter(&self, name: &str) -> Option<&str> {
         self.prefix.filter(|_| name == "prefix")
+    }
+
+    fn endpoint(&self) -> Option<RequestEndpoint<'_>> {
+        Some(self.endpoint)
     }
 }

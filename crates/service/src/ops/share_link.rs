@@ -8,6 +8,7 @@ use super::Service;
 use super::authorization::Authorizer;
 use super::authorization::RequestedChange;
 use super::bucket::configured;
+use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
 use crate::s3::error_code::ErrorCode;
@@ -104,5 +105,9 @@ impl RequestValues for Listing<'_> {
 
     fn parameter(&self, name: &str) -> Option<&str> {
         (name == "prefix").then_some(self.prefix)
+    }
+
+    fn endpoint(&self) -> Option<RequestEndpoint<'_>> {
+        self.request.endpoint()
     }
 }

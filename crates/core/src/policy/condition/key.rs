@@ -47,6 +47,8 @@ enum KeySource {
     EpochTime,
     SourceIp,
     SecureTransport,
+    TlsVersion,
+    Region,
     AuthType,
     SignatureAge,
     SignatureVersion,
@@ -100,6 +102,7 @@ const KEYS: [(&str, KeySource); 100] = [
     ("s3:prefix", Parameter("prefix")),
     ("s3:versionid", Parameter("versionId")),
     ("s3:x-amz-acl", Header("x-amz-acl")),
+    ("s3:x-amz-bucket-namespace", Header("x-amz-bucket-namespace")),
     ("s3:x-amz-content-sha256", KeySource::ContentHash),
     ("s3:x-amz-copy-source", KeySource::CopySource),
     ("s3:x-amz-grant-full-control", Header("x-amz-grant-full-control")),
@@ -125,16 +128,17 @@ const KEYS: [(&str, KeySource); 100] = [
     // Values that the server derives from the request.
     ("aws:CurrentTime", KeySource::CurrentTime),
     ("aws:EpochTime", KeySource::EpochTime),
-    ("aws:RequestedRegion", Others),
+    ("aws:RequestedRegion", KeySource::Region),
     ("aws:SecureTransport", KeySource::SecureTransport),
     ("aws:SourceIp", KeySource::SourceIp),
     ("aws:ViaAWSService", KeySource::False),
     ("s3:authType", KeySource::AuthType),
+    ("s3:InventoryAccessibleOptionalFields", Others),
     ("s3:LocationConstraint", Others),
     ("s3:ObjectCreationOperation", KeySource::CreatesObject),
     ("s3:signatureAge", KeySource::SignatureAge),
     ("s3:signatureversion", KeySource::SignatureVersion),
-    ("s3:TlsVersion", Others),
+    ("s3:TlsVersion", KeySource::TlsVersion),
     // The caller.
     ("aws:FederatedProvider", KeySource::Claim),
     ("aws:MultiFactorAuthAge", KeySource::Claim),
@@ -190,12 +194,10 @@ const KEYS: [(&str, KeySource); 100] = [
     ("s3:destinationRegion", Others),
     ("s3:ExistingJobOperation", Others),
     ("s3:ExistingJobPriority", Others),
-    ("s3:InventoryAccessibleOptionalFields", Others),
     ("s3:isReplicationPauseRequest", Others),
     ("s3:JobSuspendedCause", Others),
     ("s3:RequestJobOperation", Others),
     ("s3:RequestJobPriority", Others),
-    ("s3:x-amz-bucket-namespace", Others),
 ];
 
 /// Default of `max-keys` for requests that list objects.
@@ -259,6 +261,11 @@ impl ConditionKey {
         self.source == KeySource::ExistingTags
     }
 
+    /// Returns whether the key reads the account that owns the resource.
+    pub fn is_resource_account(&self) -> bool {
+        self.source == KeySource::ResourceAccount
+    }
+
     /// Returns the name, as the policy has it.
     pub const fn name(&self) -> &str {
         &self.name
@@ -311,6 +318,8 @@ impl ConditionKey {
             KeySource::EpochTime => Values::One(conditions.now.as_secs().to_string().into()),
             KeySource::SourceIp => conditions.source_ip.map(Value::Address).into(),
             KeySource::SecureTransport => Values::One(boolean(conditions.is_secure)),
+            KeySource::TlsVersion => conditions.request.endpoint().and_then(|at| at.tls_version).into(),
+            KeySource::Region => conditions.request.endpoint().map(|at| at.region).into(),
             KeySource::AuthType => conditions.signed.map(|signed| signed.auth_type).into(),
             KeySource::SignatureAge => {
                 conditions.signed.map(|signed| signed.age_millis(conditions.now).to_string()).into()

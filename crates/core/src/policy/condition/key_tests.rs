@@ -68,6 +68,7 @@ fn a_request_cannot_set_what_the_server_derives() {
         "s3:prefix",
         "s3:versionid",
         "s3:x-amz-acl",
+        "s3:x-amz-bucket-namespace",
         "s3:x-amz-content-sha256",
         "s3:x-amz-copy-source",
         "s3:x-amz-grant-full-control",

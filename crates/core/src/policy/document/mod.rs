@@ -41,6 +41,7 @@ pub struct PolicyDocument {
     is_trust: bool,
     is_public: bool,
     uses_existing_tags: bool,
+    uses_resource_account: bool,
 }
 
 /// Type of a policy document. It determines which elements are required and which are forbidden.
@@ -120,15 +121,25 @@ impl PolicyDocument {
         check_sids(&statements, policy_type)?;
         let is_trust = matches!(policy_type, PolicyType::Trust);
         let is_public = statements.iter().any(Statement::is_public);
-        let uses_existing_tags =
-            statements.iter().any(|statement| statement.keys().any(ConditionKey::is_existing_tag));
+        let uses = |is_key: fn(&ConditionKey) -> bool| {
+            statements.iter().any(|statement| statement.keys().any(is_key))
+        };
+        let uses_existing_tags = uses(ConditionKey::is_existing_tag);
+        let uses_resource_account = uses(ConditionKey::is_resource_account);
         let statements = statements.into_iter().map(Arc::new).collect();
-        Ok(Self { statements, minio: None, is_trust, is_public, uses_existing_tags })
+        Ok(Self { statements, minio: None, is_trust, is_public, uses_existing_tags, uses_resource_account })
     }
 
     fn of_minio(policy: MinioPolicy) -> Self {
         let (is_public, uses_existing_tags) = (policy.is_public(), policy.uses_tags());
-        Self { statements: Vec::new(), minio: Some(policy), is_trust: false, is_public, uses_existing_tags }
+        Self {
+            statements: Vec::new(),
+            minio: Some(policy),
+            is_trust: false,
+            is_public,
+            uses_existing_tags,
+            uses_resource_account: false,
+        }
     }
 
     fn statements(&self) -> impl Iterator<Item = &Statement> {
@@ -174,6 +185,12 @@ impl PolicyDocument {
     /// Returns whether a condition or a variable reads the tags of existing objects.
     pub fn uses_existing_tags(&self) -> bool {
         self.uses_existing_tags
+    }
+
+    /// Returns whether the policy reads the account that owns the resource.
+    #[doc(hidden)]
+    pub fn uses_resource_account(&self) -> bool {
+        self.uses_resource_account
     }
 
     /// Returns whether this is a trust policy. A caller needs its permission to assume the role, whatever

@@ -170,8 +170,8 @@ impl Pipeline {
             }
             _ => None,
         };
-        let values = copy.as_deref().map_or(request as &dyn RequestValues, |copy| copy);
-        let operation = admitted.operation(route.operation, values);
+        let values = admitted.values(copy.as_deref().map_or(request as &dyn RequestValues, |copy| copy));
+        let operation = admitted.operation(route.operation, &values);
         let (call, buckets) =
             operation.authorize(operation_request(route, copy.as_ref().map(|copy| &copy.source))).await?;
         self.check_owners(request, &buckets).await?;

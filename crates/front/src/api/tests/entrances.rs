@@ -436,3 +436,24 @@ fn requests_over_the_limit_of_their_address_cause_no_statement() {
     };
     assert!((0..10).any(is_quiet), "every round of refused requests has caused a statement");
 }
+
+#[actix_rt::test]
+async fn policies_see_the_region_at_every_entrance() {
+    let visitor = Visitor::with(|_| ()).await;
+    let uses_objects = |entrance: &&Entrance| expected(**entrance).1.ends_with("Object");
+    for (operator, is_allowed) in [("StringNotEquals", true), ("StringEquals", false)] {
+        let policy = json!({ "Version": "2012-10-17", "Statement": [
+            { "Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::bkt/*" },
+            { "Effect": "Deny", "Principal": "*", "Action": "s3:*", "Resource": ["arn:aws:s3:::bkt", "arn:aws:s3:::bkt/*"],
+              "Condition": { operator: { "aws:RequestedRegion": "us-east-1" } } },
+        ] });
+        assert_eq!(
+            visitor.server.send("PUT", "/bkt?policy", &[], policy.to_string().as_bytes()).await.status,
+            204
+        );
+        for &entrance in Entrance::ALL.iter().filter(uses_objects) {
+            let status = visitor.enter(entrance, true).await.status;
+            assert_eq!(status < 300, is_allowed, "{entrance:?}, {operator}: {status}");
+        }
+    }
+}

@@ -10,6 +10,7 @@ mod budgets;
 mod caches;
 mod checksums;
 mod compression;
+mod condition_keys;
 mod configurations;
 mod console;
 mod cors;

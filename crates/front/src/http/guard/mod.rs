@@ -49,9 +49,11 @@ use actix_web::dev::AppConfig;
 use actix_web::dev::ServiceResponse;
 
 use crate::http::head::UsesTls;
+use crate::http::head::UsesTls13;
 use crate::http::limits::Limits;
 use crate::sys::metrics::Metrics;
 use crate::tls::Acceptor;
+use crate::tls::Socket;
 use connection::Connection;
 use service::Factory;
 use stream::Stream;
@@ -100,8 +102,11 @@ where
         .on_connect_ext(|stream: &Stream, data| {
             data.insert(Rc::clone(stream.connection()));
             data.insert(Rc::clone(stream.peer()));
-            if stream.uses_tls() {
+            if stream.socket_is(Socket::uses_tls) {
                 data.insert(UsesTls);
+            }
+            if stream.socket_is(Socket::uses_tls_13) {
+                data.insert(UsesTls13);
             }
         })
         .h1(factory);

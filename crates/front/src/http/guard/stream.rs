@@ -96,8 +96,9 @@ impl Stream {
         &self.peer
     }
 
-    pub(super) fn uses_tls(&self) -> bool {
-        self.socket.borrow().as_ref().is_some_and(Socket::uses_tls)
+    /// Returns whether the socket is open and has a property.
+    pub(super) fn socket_is(&self, property: fn(&Socket) -> bool) -> bool {
+        self.socket.borrow().as_ref().is_some_and(property)
     }
 
     /// Reads bytes into `into` and returns their number; 0 at the end of the stream.

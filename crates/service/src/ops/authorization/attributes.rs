@@ -9,6 +9,7 @@ use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::RequestContext;
 use crate::ops::object::ObjectRef;
+use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
 use crate::s3::date;
@@ -109,5 +110,9 @@ impl RequestValues for WithAttribute<'_> {
 
     fn parameter(&self, name: &str) -> Option<&str> {
         self.request.parameter(name)
+    }
+
+    fn endpoint(&self) -> Option<RequestEndpoint<'_>> {
+        self.request.endpoint()
     }
 }

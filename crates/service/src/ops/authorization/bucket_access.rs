@@ -130,9 +130,9 @@ impl BucketAccessControl {
         if self.acls_enabled() { &object.head.owner } else { self.owner() }
     }
 
-    /// Returns whether the bucket policy has a condition on the tags of existing objects.
-    pub(in crate::ops) fn policy_uses_existing_tags(&self) -> bool {
-        self.settings.policy.as_ref().is_some_and(|policy| policy.document.uses_existing_tags())
+    /// Returns the bucket policy.
+    pub(in crate::ops) fn policy(&self) -> Option<&PolicyDocument> {
+        self.settings.policy.as_ref().map(|policy| &policy.document)
     }
 
     /// Returns whether only the bucket owner's account can have access, because there are no policy and no
@@ -199,7 +199,7 @@ impl BucketAccessControl {
     }
 
     fn bucket_owner_policies(&self, acl: bool) -> ResourcePolicies<'_> {
-        let policy = self.settings.policy.as_ref().map(|policy| &policy.document);
+        let policy = self.policy();
         let restrict_public = self.block().restrict_buckets && policy.is_some_and(PolicyDocument::is_public);
         ResourcePolicies { owner: self.owner(), policy, restrict_public, acl }
     }

@@ -23,6 +23,7 @@ use super::RequestBuckets;
 use super::RequestContext;
 use super::Service;
 use super::multipart::is_initiator;
+use crate::base::AccountId;
 use crate::base::BucketId;
 use crate::base::Identity;
 use crate::base::VersionId;
@@ -34,6 +35,7 @@ use crate::policy::Authorized;
 use crate::policy::ConditionContext;
 use crate::policy::PolicyDocument;
 use crate::policy::PrincipalPolicies;
+use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
 use crate::policy::Resource;
@@ -60,10 +62,8 @@ pub(super) struct RequestedChange<'a> {
     pub tags: &'a [(String, String)],
     /// `true` if the request creates the bucket or object that the permission is about.
     pub is_new: bool,
-    /// A condition key whose value is in the body, and that value.
-    pub of_body: Option<(&'static str, &'a str)>,
-    /// `aws:TagKeys`, if the request changes other tags than those that it sets.
-    pub tag_keys: &'a [&'a str],
+    /// Condition keys whose values are not in the head of the request. A key with several values is repeated.
+    pub of_body: &'a [(&'static str, &'a str)],
 }
 
 /// Authorizes the accesses of one request.
@@ -80,6 +80,8 @@ struct LoadedTarget<'a> {
     bucket: BucketAccessControl,
     kind: AccessTarget,
     state: AccessTargetState,
+    /// The account that owns the bucket, if a policy reads it.
+    account: Option<AccountId>,
 }
 
 impl Service {
@@ -153,6 +155,7 @@ impl Authorizer<'_> {
             | Operation::PutObjectRetention
             | Operation::PutObjectLegalHold
             | Operation::UpdateObjectEncryption
+            | Operation::PutBucketInventoryConfiguration
             | Operation::TagResource
             | Operation::UntagResource => {
                 return self.defer(operation_request).await;
@@ -336,7 +339,18 @@ impl Authorizer<'_> {
                 (kind, self.load_state(&bucket, kind, (bucket_name, key, permission.version)).await?)
             }
         };
-        Ok(Some(LoadedTarget { bucket_name, key, bucket, kind, state }))
+        let account = match self.any_policy(&bucket, PolicyDocument::uses_resource_account) {
+            true => Box::pin(self.service.iam.account_of(bucket.owner())).await?,
+            false => None,
+        };
+        Ok(Some(LoadedTarget { bucket_name, key, bucket, kind, state, account }))
+    }
+
+    /// Returns whether a policy of the caller or of the bucket has a property.
+    fn any_policy(&self, bucket: &BucketAccessControl, property: fn(&PolicyDocument) -> bool) -> bool {
+        let PrincipalPolicies { identity_policies, boundary, sessions } = self.context.permissions;
+        let mut of_caller = identity_policies.iter().chain(boundary).chain(sessions.iter().flatten());
+        bucket.policy().is_some_and(property) || of_caller.any(|policy| property(policy))
     }
 
     /// Loads the object or upload if the decision depends on it, which is rare.
@@ -346,7 +360,7 @@ impl Authorizer<'_> {
         target: AccessTarget,
         (name, key, version): (&BucketName, &ObjectKey, Option<VersionId>),
     ) -> Result<AccessTargetState, Error> {
-        let uses_tags = || bucket.policy_uses_existing_tags() || uses_existing_tags(self.context.permissions);
+        let uses_tags = || self.any_policy(bucket, PolicyDocument::uses_existing_tags);
         let needs_object = match target {
             AccessTarget::Bucket | AccessTarget::NewObject => false,
             AccessTarget::Deletion => bucket.acls_enabled(),
@@ -400,13 +414,12 @@ impl Authorizer<'_> {
         let step = is_step.then_some(("s3:ObjectCreationOperation", "false"));
         // The query does not have the version of a copy's source, or that of an item of DeleteObjects.
         let version = permission.version.map(|version| ("s3:versionid", version.to_string()));
-        let tag_keys = change.tag_keys.iter().map(|key| ("aws:TagKeys", *key));
-        let others = step
-            .into_iter()
-            .chain(change.of_body)
-            .chain(tag_keys)
-            .map(|(key, value)| (key, value.to_owned()));
-        let others: Vec<_> = others.chain(version).collect();
+        let others = step.iter().chain(change.of_body).map(|(key, value)| (*key, (*value).to_owned()));
+        let mut others: Vec<_> = others.chain(version).collect();
+        if let Some(account) = target.and_then(|target| target.account) {
+            others
+                .extend(["aws:ResourceAccount", "s3:ResourceAccount"].map(|key| (key, account.to_string())));
+        }
         let conditions = ConditionContext {
             existing_tags,
             request_tags: change.tags,
@@ -436,7 +449,7 @@ impl Authorizer<'_> {
         permission: &RequiredPermission<'_>,
         target: Option<&LoadedTarget<'p>>,
     ) -> Result<Option<(&'p BucketName, &'p ObjectKey)>, Error> {
-        let Some(LoadedTarget { bucket_name, key: Some(key), bucket, kind, state }) = target else {
+        let Some(LoadedTarget { bucket_name, key: Some(key), bucket, kind, state, .. }) = target else {
             return Ok(None);
         };
         if !matches!(kind, AccessTarget::Object | AccessTarget::Tags)
@@ -465,15 +478,6 @@ fn requested_tags(request: &dyn RequestValues) -> tagging::Tags {
     tagging::of_new_object(&text).or_else(|_| tagging::of_copy(&text)).unwrap_or_default()
 }
 
-/// Returns whether a policy of the caller has a condition on the tags of existing objects.
-fn uses_existing_tags(permissions: &PrincipalPolicies) -> bool {
-    let any_uses_tags =
-        |documents: &[Arc<PolicyDocument>]| documents.iter().any(|document| document.uses_existing_tags());
-    any_uses_tags(&permissions.identity_policies)
-        || permissions.boundary.as_ref().is_some_and(|boundary| boundary.uses_existing_tags())
-        || permissions.sessions.iter().any(|session| any_uses_tags(session))
-}
-
 /// The request as if it had another value of a query parameter.
 struct OtherParameter<'a> {
     request: &'a dyn RequestValues,
@@ -488,5 +492,9 @@ impl RequestValues for OtherParameter<'_> {
 
     fn parameter(&self, name: &str) -> Option<&str> {
         if name == self.name { Some(self.value) } else { self.request.parameter(name) }
+    }
+
+    fn endpoint(&self) -> Option<RequestEndpoint<'_>> {
+        self.request.endpoint()
     }
 }

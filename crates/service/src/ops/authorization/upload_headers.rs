@@ -12,6 +12,7 @@ use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::ops::RequestContext;
 use crate::policy::Authorized;
+use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
 use crate::s3::date;
@@ -83,7 +84,7 @@ impl Authorizer<'_> {
                 (RequestContext { request: &request, ..*self.context }, requested_tags(&request));
             let days = headers.iter().find(|(name, _)| name == RETENTION_DAYS);
             let of_body = days.map(|(_, days)| (RETENTION_DAYS, days.as_str()));
-            let change = RequestedChange { tags: &tags, of_body, ..change };
+            let change = RequestedChange { tags: &tags, of_body: of_body.as_slice(), ..change };
             Authorizer { context: &context, ..*self }.evaluate(permission, Some(target), change)
         };
         let has_no_policy = target.bucket.is_private()
@@ -125,5 +126,9 @@ impl RequestValues for AsCreated<'_> {
 
     fn parameter(&self, name: &str) -> Option<&str> {
         self.request.parameter(name)
+    }
+
+    fn endpoint(&self) -> Option<RequestEndpoint<'_>> {
+        self.request.endpoint()
     }
 }

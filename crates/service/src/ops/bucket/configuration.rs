@@ -7,11 +7,14 @@ use std::collections::BTreeMap;
 
 use crate::ops::Error;
 use crate::ops::OperationContext;
+use crate::ops::authorization::RequestedChange;
+use crate::policy::RequiredPermission;
 use crate::s3::configuration::Kind;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::inventory::InvalidInventory;
 use crate::s3::inventory::Inventory;
 use crate::s3::name::BucketName;
+use crate::s3::operation::Operation;
 use crate::s3::xml::read::Element;
 use crate::store::records;
 use crate::store::records::BucketConfigurations;
@@ -47,6 +50,9 @@ pub async fn put(
     id: &str,
     configuration: &Element,
 ) -> Result<(), Error> {
+    if call.operation_request.operation == Operation::PutBucketInventoryConfiguration {
+        authorize_inventory(call, bucket, configuration).await?;
+    }
     let is_valid = (1..=ID_BYTES_MAX).contains(&id.len())
         && id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
     if !is_valid {
@@ -105,6 +111,20 @@ pub async fn list(
     let all = all(&call.bucket(bucket).await?.record)?;
     let of_kind = all.0.into_iter().filter(|((other, _), _)| *other == kind);
     Ok(of_kind.map(|(_, configuration)| configuration).collect())
+}
+
+/// Authorizes an inventory configuration with its optional fields, which a policy can restrict.
+async fn authorize_inventory(
+    call: &OperationContext<'_>,
+    bucket: &BucketName,
+    configuration: &Element,
+) -> Result<(), Error> {
+    let fields = configuration.child("OptionalFields").into_iter().flat_map(|fields| &fields.children);
+    let of_body =
+        &Vec::from_iter(fields.map(|field| ("s3:InventoryAccessibleOptionalFields", field.text.as_str())));
+    let permission =
+        RequiredPermission::new(Operation::PutBucketInventoryConfiguration.action(), Some(bucket), None);
+    call.require(&[permission], RequestedChange { of_body, ..RequestedChange::default() }).await.map(drop)
 }
 
 /// Refuses an inventory configuration that the server cannot run.

@@ -141,9 +141,12 @@ async fn authorize(call: &OperationContext<'_>, input: &Input) -> Result<(), Err
         permissions.push(RequiredPermission::new(action, Some(&input.bucket), None));
     }
     let of_body = input.location.as_deref().map(|location| ("s3:LocationConstraint", location));
-    call.require(&permissions, RequestedChange { tags: &input.tags, is_new: true, of_body, tag_keys: &[] })
-        .await
-        .map(drop)
+    call.require(
+        &permissions,
+        RequestedChange { tags: &input.tags, is_new: true, of_body: of_body.as_slice() },
+    )
+    .await
+    .map(drop)
 }
 
 /// Sets the ACL of an existing bucket, like PutBucketAcl. The caller needs the permission for it if the ACL

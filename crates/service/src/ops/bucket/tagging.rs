@@ -66,7 +66,8 @@ async fn require_tags(
     tag_keys: &[&str],
 ) -> Result<(), Error> {
     let required = required_permissions(&call.operation_request, call.context.request);
-    call.require(&required, RequestedChange { tags, tag_keys, ..RequestedChange::default() }).await.map(drop)
+    let of_body = &Vec::from_iter(tag_keys.iter().map(|key| ("aws:TagKeys", *key)));
+    call.require(&required, RequestedChange { tags, of_body, ..RequestedChange::default() }).await.map(drop)
 }
 
 /// Returns the tags of a bucket. The list is empty if it has none.

@@ -34,6 +34,7 @@ use super::object::NewObjectAttributes;
 use super::object::put;
 use crate::base::BucketId;
 use crate::base::Caller;
+use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
 use crate::s3::condition::WriteConditions;
@@ -116,6 +117,10 @@ impl RequestValues for AccessValues<'_> {
             ("delimiter", FileAccess::List(_)) => Some("/"),
             _ => None,
         }
+    }
+
+    fn endpoint(&self) -> Option<RequestEndpoint<'_>> {
+        self.request.endpoint()
     }
 }
 

@@ -76,7 +76,7 @@ async fn delete_one(
     tokio::task::coop::consume_budget().await;
     // Authorization was deferred until the body was read, because the body names the objects.
     let of_body = object.etag.as_deref().map(|etag| ("s3:if-match", etag));
-    let change = RequestedChange { of_body, ..RequestedChange::default() };
+    let change = RequestedChange { of_body: of_body.as_slice(), ..RequestedChange::default() };
     call.require(&[name.permission(Operation::DeleteObject)], change).await?;
     let input = delete::Input { name, if_match: object.etag.clone(), bypass_governance };
     delete::delete_object(call, bucket, &input).await

@@ -81,7 +81,8 @@ pub async fn upload(
         key: Some(&key),
         source: None,
     };
-    let values = FormValues { form: &form, request };
+    let fields = FormValues { form: &form, request };
+    let values = admitted.values(&fields);
     let operation = admitted.operation(Operation::PostObject, &values);
     let (call, buckets) = operation.authorize(operation_request).await?;
     if let Some(target) = buckets.target() {

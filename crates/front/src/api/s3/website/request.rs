@@ -150,7 +150,8 @@ impl WebsiteRequest<'_, '_> {
             key: Some(&input.name.key),
             source: None,
         };
-        let pending = self.admitted.operation(operation, self.request);
+        let values = self.admitted.values(self.request);
+        let pending = self.admitted.operation(operation, &values);
         let (call, buckets) = pending.authorize(operation_request).await?;
         let call = call.revealing_absence();
         for bucket in buckets.iter() {

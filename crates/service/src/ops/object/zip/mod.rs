@@ -109,22 +109,33 @@ pub struct Input {
 /// # Errors
 /// The caller may not list a folder, or there are no objects.
 pub async fn run(service: Arc<Service>, input: Input) -> Result<ZipStream, Error> {
-    let first = input.items.first().map(String::as_str).unwrap_or_default();
-    let base = first.strip_suffix('/').unwrap_or(first).rfind('/').map_or(0, |slash| slash + 1);
-    let base = first[..base].to_owned();
     let Input { bucket, items, identity, caller, source_ip, is_secure, signed, request_id, headers, .. } =
         input;
+    let access = LastingAccess {
+        service,
+        identity,
+        caller,
+        source_ip,
+        is_secure,
+        tls_version: None,
+        signed,
+        request_id,
+        headers,
+    };
+    start(access, bucket, items).await
+}
+
+/// Like [`run`], for a sender that the gateway has admitted.
+pub async fn start(
+    access: LastingAccess,
+    bucket: BucketName,
+    items: Vec<String>,
+) -> Result<ZipStream, Error> {
+    let first = items.first().map(String::as_str).unwrap_or_default();
+    let base = first.strip_suffix('/').unwrap_or(first).rfind('/').map_or(0, |slash| slash + 1);
+    let base = first[..base].to_owned();
     let mut archive = Archive {
-        access: LastingAccess {
-            service,
-            identity,
-            caller,
-            source_ip,
-            is_secure,
-            signed,
-            request_id,
-            headers,
-        },
+        access,
         bucket,
         base,
         is_whole_bucket: items.iter().any(String::is_empty),
