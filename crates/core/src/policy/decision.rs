@@ -84,7 +84,12 @@ pub fn evaluate<'a>(request: &AccessRequest<'a>) -> Decision<'a> {
 
 /// Returns whether no statement denies a request, although none has to allow it.
 pub fn is_not_denied(request: &AccessRequest<'_>) -> bool {
-    let decision = evaluate_within_limit(request, "");
+    is_not_denied_in(request, "")
+}
+
+/// The same for a permission that an operation of S3 needs.
+pub fn is_not_denied_in(request: &AccessRequest<'_>, operation: &str) -> bool {
+    let decision = evaluate_within_limit(request, operation);
     decision.is_some_and(|decision| decision.is_allowed || matches!(decision.reason, Reason::ImplicitDeny(_)))
 }
 

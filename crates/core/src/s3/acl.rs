@@ -139,19 +139,21 @@ pub enum CannedAcl {
     LogDeliveryWrite,
 }
 
+/// All canned ACLs with their names.
+pub const CANNED_ACLS: [(&str, CannedAcl); 7] = [
+    ("private", CannedAcl::Private),
+    ("public-read", CannedAcl::PublicRead),
+    ("public-read-write", CannedAcl::PublicReadWrite),
+    ("authenticated-read", CannedAcl::AuthenticatedRead),
+    ("bucket-owner-read", CannedAcl::BucketOwnerRead),
+    ("bucket-owner-full-control", CannedAcl::BucketOwnerFullControl),
+    ("log-delivery-write", CannedAcl::LogDeliveryWrite),
+];
+
 impl CannedAcl {
     /// Returns the canned ACL with this name.
     pub fn from_name(name: &str) -> Option<Self> {
-        Some(match name {
-            "private" => Self::Private,
-            "public-read" => Self::PublicRead,
-            "public-read-write" => Self::PublicReadWrite,
-            "authenticated-read" => Self::AuthenticatedRead,
-            "bucket-owner-read" => Self::BucketOwnerRead,
-            "bucket-owner-full-control" => Self::BucketOwnerFullControl,
-            "log-delivery-write" => Self::LogDeliveryWrite,
-            _ => return None,
-        })
+        CANNED_ACLS.into_iter().find_map(|(known, acl)| (known == name).then_some(acl))
     }
 
     /// Returns the grants for a resource of `owner` in a bucket of `bucket_owner`. For a bucket, both are the

@@ -50,3 +50,73 @@ async fn a_policy_reads_the_fields_of_an_inventory() {
         );
     }
 }
+
+#[actix_rt::test]
+async fn a_deny_covers_the_attributes_that_a_rename_or_an_append_keeps() {
+    let server = Server::new();
+    server.send("PUT", "/bkt", &[("x-amz-bucket-object-lock-enabled", "true")], b"").await;
+    server.send("DELETE", "/bkt?ownershipControls", &[], b"").await;
+    server.send("DELETE", "/bkt?publicAccessBlock", &[], b"").await;
+    let everyone = "uri=http://acs.amazonaws.com/groups/global/AllUsers";
+    let retention = [
+        ("x-amz-object-lock-mode", "GOVERNANCE"),
+        ("x-amz-object-lock-retain-until-date", "2070-01-01T00:00:00Z"),
+    ];
+    let kms = [
+        ("x-amz-server-side-encryption", "aws:kms"),
+        ("x-amz-server-side-encryption-aws-kms-key-id", "orders"),
+    ];
+    for (action, key, value, headers) in [
+        ("PutObject", "RequestObjectTag/a", "b", &[("x-amz-tagging", "a=b")][..]),
+        ("PutObjectTagging", "RequestObjectTag/a", "b", &[("x-amz-tagging", "a=b")]),
+        ("PutObject", "x-amz-acl", "public-read", &[("x-amz-acl", "public-read")]),
+        ("PutObjectAcl", "x-amz-grant-read", everyone, &[("x-amz-grant-read", everyone)]),
+        ("PutObject", "x-amz-storage-class", "STANDARD_IA", &[("x-amz-storage-class", "STANDARD_IA")]),
+        ("PutObject", "x-amz-website-redirect-location", "/a", &[("x-amz-website-redirect-location", "/a")]),
+        ("PutObject", "x-amz-server-side-encryption-aws-kms-key-id", "orders", &kms),
+        ("PutObject", "object-lock-legal-hold", "ON", &[("x-amz-object-lock-legal-hold", "ON")]),
+        ("PutObjectRetention", "object-lock-mode", "GOVERNANCE", &retention),
+    ] {
+        for (headers, status) in [(headers, 403), (&[], 200)] {
+            server.send("DELETE", "/bkt?policy", &[], b"").await;
+            for uri in ["/bkt/old", "/bkt/guarded/log"] {
+                assert_eq!(server.send("PUT", uri, headers, b"x").await.status, 200, "{key}");
+            }
+            let condition = json!({ "StringEquals": { format!("s3:{key}"): value } });
+            server.deny(&format!("s3:{action}"), "bkt/guarded/*", condition).await;
+            let renamed = server
+                .send("PUT", "/bkt/guarded/new?renameObject", &[("x-amz-rename-source", "old")], b"")
+                .await;
+            let appended =
+                server.send("PUT", "/bkt/guarded/log", &[("x-amz-write-offset-bytes", "1")], b"y").await;
+            assert_eq!([renamed.status, appended.status], [status; 2], "{action} {key}");
+        }
+    }
+}
+
+#[actix_rt::test]
+async fn a_deny_covers_the_tags_that_a_copy_inherits() {
+    let server = Server::with_bucket().await;
+    server.send("PUT", "/bkt/old", &[("x-amz-tagging", "a=b")], b"x").await;
+    server.deny("s3:PutObject", "bkt/*", json!({ "StringEquals": { "s3:RequestObjectTag/a": "b" } })).await;
+    for (directive, status) in [("COPY", 403), ("REPLACE", 200)] {
+        let headers = [("x-amz-copy-source", "bkt/old"), ("x-amz-tagging-directive", directive)];
+        assert_eq!(server.send("PUT", "/bkt/new", &headers, b"").await.status, status, "{directive}");
+    }
+}
+
+#[actix_rt::test]
+async fn the_default_encryption_of_a_bucket_is_no_inherited_attribute() {
+    let server = Server::with_bucket().await;
+    let default = b"<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>\
+        <SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
+    assert_eq!(server.send("PUT", "/bkt?encryption", &[], default).await.status, 200);
+    server
+        .deny("s3:PutObject", "bkt/*", json!({ "Null": { "s3:x-amz-server-side-encryption": "false" } }))
+        .await;
+    server.send("PUT", "/bkt/old", &[], b"x").await;
+    assert_eq!(
+        server.send("PUT", "/bkt/new?renameObject", &[("x-amz-rename-source", "old")], b"").await.status,
+        200
+    );
+}

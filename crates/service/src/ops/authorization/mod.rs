@@ -8,6 +8,7 @@ pub(super) mod account_access_cache;
 pub(super) mod attributes;
 pub(super) mod bucket_access;
 pub(super) mod bucket_access_cache;
+pub(super) mod inherited;
 mod minio;
 pub mod required_permissions;
 pub(super) mod upload_headers;
@@ -407,6 +408,21 @@ impl Authorizer<'_> {
         target: Option<&LoadedTarget<'_>>,
         change: RequestedChange<'_>,
     ) -> Result<Option<Authorized>, Error> {
+        let decide = |request: &AccessRequest<'_>| policy::authorize_one(request, self.context.operation);
+        self.with_request(permission, target, change, decide).map_err(|error| {
+            self.context.log_denial(permission);
+            Error::with(ErrorCode::AccessDenied, error.to_string())
+        })
+    }
+
+    /// Calls `decide` with the policies and the values of condition keys that apply to a permission.
+    fn with_request<T>(
+        &self,
+        permission: &RequiredPermission<'_>,
+        target: Option<&LoadedTarget<'_>>,
+        change: RequestedChange<'_>,
+        decide: impl FnOnce(&AccessRequest<'_>) -> T,
+    ) -> T {
         let RequestContext { identity, permissions, .. } = *self.context;
         let existing_tags = target.map_or(&[][..], |target| target.state.tags());
         let is_step =
@@ -436,10 +452,7 @@ impl Authorizer<'_> {
             resource_policies,
             conditions: &conditions,
         };
-        policy::authorize_one(&request, self.context.operation).map_err(|error| {
-            self.context.log_denial(permission);
-            Error::with(ErrorCode::AccessDenied, error.to_string())
-        })
+        decide(&request)
     }
 
     /// Returns the object of a denied permission if it does not exist. Only callers that are allowed to list

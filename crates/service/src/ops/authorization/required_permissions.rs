@@ -71,14 +71,7 @@ pub(in crate::ops) fn required_permissions<'a>(
         add(if is_version { "s3:GetObjectVersion" } else { "s3:GetObject" });
     }
     if writes_object(operation) {
-        for (header, action) in HEADER_ACTIONS {
-            if request.header(header).is_some() {
-                add(action);
-            }
-        }
-        if sets_acl(request) {
-            add("s3:PutObjectAcl");
-        }
+        attribute_actions(request).for_each(&mut add);
     }
     if operation == Operation::CreateBucket {
         if sets_acl(request) {
@@ -110,6 +103,12 @@ const HEADER_ACTIONS: [(&str, &str); 4] = [
     ("x-amz-object-lock-retain-until-date", "s3:PutObjectRetention"),
     ("x-amz-object-lock-legal-hold", "s3:PutObjectLegalHold"),
 ];
+
+/// Returns the actions that the attributes of a new object need besides `s3:PutObject`.
+pub(super) fn attribute_actions(request: &dyn RequestValues) -> impl Iterator<Item = &'static str> {
+    let sent = HEADER_ACTIONS.into_iter().filter(|(header, _)| request.header(header).is_some());
+    sent.map(|(_, action)| action).chain(sets_acl(request).then_some("s3:PutObjectAcl"))
+}
 
 /// Returns whether the request sets an ACL. `private` is the default and needs no permission.
 fn sets_acl(request: &dyn RequestValues) -> bool {

@@ -63,6 +63,16 @@ pub(in crate::ops) fn creation_headers(request: &dyn RequestValues, now: Timesta
     OF_CREATION.into_iter().filter_map(stored).chain(days).collect()
 }
 
+/// Returns the `x-amz-tagging` of these tags, with only the escapes that its parser needs.
+pub(super) fn tagging_header(tags: &[(String, String)]) -> String {
+    let escaped = |text: &str| {
+        let escape =
+            |text: String, special: char| text.replace(special, &format!("%{:X}", u32::from(special)));
+        "%&=+<".chars().fold(text.to_owned(), escape)
+    };
+    Vec::from_iter(tags.iter().map(|(key, value)| format!("{}={}", escaped(key), escaped(value)))).join("&")
+}
+
 impl Authorizer<'_> {
     /// Returns whether a permission is that to write a part of a multipart upload, or to complete it.
     pub(super) fn continues_upload(&self, permission: &RequiredPermission<'_>) -> bool {

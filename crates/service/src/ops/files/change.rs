@@ -375,7 +375,7 @@ impl FileLayer<'_> {
         use Operation as O;
         let (on_source, on_target): (&[O], &[O]) = match kind {
             FileTaskKind::Delete => (&[O::DeleteObject], &[]),
-            FileTaskKind::Restore => (&[O::GetObject, O::PutObject], &[]),
+            FileTaskKind::Restore => (&[O::GetObject], &[]),
             FileTaskKind::Copy => (&[O::GetObject], &[O::PutObject]),
             // Links and shares follow, so they must not lead to a place that the caller cannot read.
             FileTaskKind::Move => (&[O::GetObject, O::DeleteObject], &[O::PutObject, O::GetObject]),
@@ -385,12 +385,16 @@ impl FileLayer<'_> {
         let header = format!("{}/{}", source.name, encoded(from));
         let at_target = |operation| match operation {
             O::PutObject | O::PutObjectTagging if is_copy => {
-                FileAccess::Copy(operation, to, CopyOrigin { header: &header, tags: &body.tags })
+                FileAccess::Copy(operation, to, CopyOrigin { header: &header, object: &object.record })
             }
+            O::PutObject => FileAccess::Place(to, &object.record),
             _ => FileAccess::Object(operation, to),
         };
         for operation in on_source {
             self.require(source, FileAccess::Object(*operation, from)).await?;
+        }
+        if kind == FileTaskKind::Restore {
+            self.require(source, FileAccess::Place(from, &object.record)).await?;
         }
         for operation in on_target {
             self.require(target, at_target(*operation)).await?;

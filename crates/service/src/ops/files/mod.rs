@@ -34,6 +34,7 @@ use super::object::NewObjectAttributes;
 use super::object::put;
 use crate::base::BucketId;
 use crate::base::Caller;
+use crate::ops::authorization::inherited::Inheritance;
 use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
@@ -47,6 +48,7 @@ use crate::store::ObjectReader;
 use crate::store::Store;
 use crate::store::budget::BudgetLimits;
 use crate::store::budget::BudgetUnits;
+use crate::store::records;
 use crate::store::records::BucketFiles;
 
 /// Limits of the calls that run at the same time. Each can read a whole bucket.
@@ -86,6 +88,19 @@ enum FileAccess<'a> {
     Object(Operation, &'a str),
     /// An operation on the copy that gets this key. Policies see its source and its tags, as they do for CopyObject.
     Copy(Operation, &'a str, CopyOrigin<'a>),
+    /// Writes an existing version, with all its attributes, to this key.
+    Place(&'a str, &'a records::Object),
+}
+
+impl<'a> FileAccess<'a> {
+    /// Returns the version whose attributes a write keeps.
+    const fn inheritance(self) -> Option<(&'a records::Object, Inheritance)> {
+        match self {
+            Self::Copy(Operation::PutObject, _, source) => Some((source.object, Inheritance::Storage)),
+            Self::Place(_, source) => Some((source, Inheritance::All)),
+            _ => None,
+        }
+    }
 }
 
 /// The object that a copy is made of.
@@ -93,7 +108,7 @@ enum FileAccess<'a> {
 struct CopyOrigin<'a> {
     /// The value of `x-amz-copy-source`.
     header: &'a str,
-    tags: &'a [(String, String)],
+    object: &'a records::Object,
 }
 
 /// The values that policies see: those of a plain S3 request. Other headers of the call have no effect, so they must not count.
@@ -200,13 +215,20 @@ impl FileLayer<'_> {
             FileAccess::Object(operation, key) | FileAccess::Copy(operation, key, _) => {
                 (operation, Some(object_key(key)?))
             }
+            FileAccess::Place(key, _) => (Operation::PutObject, Some(object_key(key)?)),
         };
         let values = AccessValues { request: self.context.request, access };
         let context = RequestContext { request: &values, operation: operation.name(), ..*self.context };
         let authorizer = Authorizer { service: self.service, context: &context, buckets: &bucket.buckets };
+        if let (Some(key), Some((source, inheritance))) = (&key, access.inheritance()) {
+            return Box::pin(authorizer.require_inherited(&bucket.name, key, source, inheritance))
+                .await
+                .map(|()| true);
+        }
         let permission = RequiredPermission::new(operation.action(), Some(&bucket.name), key.as_ref());
         let is_new = matches!(operation, Operation::PutObject | Operation::PutObjectTagging);
-        let tags = if let FileAccess::Copy(_, _, source) = access { source.tags } else { &[] };
+        let tags =
+            if let FileAccess::Copy(_, _, source) = access { &source.object.body.tags[..] } else { &[] };
         match is_required {
             true => authorizer
                 .require(&[permission], RequestedChange { is_new, tags, ..RequestedChange::default() })

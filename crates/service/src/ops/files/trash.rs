@@ -267,6 +267,7 @@ impl FileLayer<'_> {
         let (size, versions) = self.history(&bucket, key).await?;
         let gone = || Error::with(ErrorCode::NoSuchEntity, "This version does not exist any more.");
         let entry = versions.into_iter().find(|entry| entry.name.id.to_string() == id).ok_or_else(gone)?;
+        self.require(&bucket, FileAccess::Place(key, &entry.version.record)).await?;
         self.check_quota(&bucket, 0, entry.version.record.head.size.saturating_sub(size)).await?;
         match self.store().trash().put_back_as(&bucket.row, &object_key(key)?, &entry.version).await {
             Ok(()) => Ok(()),

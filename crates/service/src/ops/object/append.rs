@@ -4,11 +4,13 @@
 
 use crate::ops::Error;
 use crate::ops::OperationContext;
+use crate::ops::authorization::inherited::Inheritance;
 use crate::ops::encryption::EncryptionInfo;
 use crate::ops::staging::BodyPlace;
 use crate::s3::encryption::EncryptionRequest;
 use crate::s3::encryption::key_name;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::object_lock::Retention;
 use crate::s3::operation::Operation;
 use crate::store::AppendOutcome;
 use crate::store::ByteSource;
@@ -66,6 +68,7 @@ pub async fn run(
         Some(current) => {
             let has_acl = has_acl && call.service.access_control(&bucket).await?.acls_enabled();
             refuse_other_attributes(call, &current.record, &new, has_acl)?;
+            Box::pin(authorize_kept(call, &name, &current.record, &new)).await?;
             new.encryption.clone_from(&current.record.body.encryption);
             call.cipher_for(new.encryption.as_deref(), requested.customer_key()).await?
         }
@@ -97,6 +100,18 @@ pub async fn run(
         AppendOutcome::Archived => Err(archived_error("appended to")),
         AppendOutcome::TooManyParts => Err(Error::new(ErrorCode::TooManyParts)),
     }
+}
+
+/// Authorizes the attributes of the longer object. It gets the stricter retention of the object and of the request.
+async fn authorize_kept(
+    call: &OperationContext<'_>,
+    name: &ObjectRef,
+    current: &records::Object,
+    new: &NewObject,
+) -> Result<(), Error> {
+    let mut longer = current.clone();
+    longer.body.retention = Retention::stricter(current.body.retention, new.retention);
+    call.require_inherited(&name.bucket, &name.key, &longer, Inheritance::All).await
 }
 
 /// Names the content that the new bytes continue in the owner section of their part file.

@@ -14,6 +14,7 @@ use crate::crypto::DataKey;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::authorization::RequestedChange;
+use crate::ops::authorization::inherited::Inheritance;
 use crate::ops::bucket::configured;
 use crate::ops::encryption::EncryptionInfo;
 use crate::ops::staging::BodyPlace;
@@ -28,7 +29,6 @@ use crate::s3::error_code::ErrorCode;
 use crate::s3::etag::ETag;
 use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
-use crate::s3::operation::Operation;
 use crate::s3::tagging::Tags;
 use crate::store::Bucket;
 use crate::store::ByteSource;
@@ -186,15 +186,10 @@ pub(super) async fn authorize_tags(
     input: &Input,
     source: &records::Object,
 ) -> Result<(), Error> {
-    // The tags of the request have no effect then, so a policy must also allow those that the copy gets.
-    if !input.replace_tags && !input.attributes.tags.is_empty() && !call.follows_minio(&input.bucket) {
-        let write =
-            RequiredPermission::new(Operation::PutObject.action(), Some(&input.bucket), Some(&input.key));
-        call.require(
-            &[write],
-            RequestedChange { tags: &source.body.tags, is_new: true, ..RequestedChange::default() },
-        )
-        .await?;
+    // MinIO decides by the request alone.
+    if !input.replace_tags && input.attributes.tags != source.body.tags && !call.follows_minio(&input.bucket)
+    {
+        call.require_inherited(&input.bucket, &input.key, source, Inheritance::Tags).await?;
     }
     let Some((read, set)) = input.plan(source).tag_operations() else { return Ok(()) };
     call.require(&[input.source.name.permission(read)], RequestedChange::default()).await?;

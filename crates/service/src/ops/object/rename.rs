@@ -6,6 +6,7 @@ use crate::base::VersionId;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::authorization::attributes::RequestedAttribute;
+use crate::ops::authorization::inherited::Inheritance;
 use crate::s3::condition::Conditions;
 use crate::s3::condition::WriteConditions;
 use crate::s3::error_code::ErrorCode;
@@ -80,6 +81,7 @@ async fn rename(
             return Ok(version);
         }
         let (bucket, source) = call.object(&name).await?;
+        call.require_inherited(&input.bucket, &input.to, &source.record, Inheritance::All).await?;
         let head = &source.record.head;
         call.check_source_conditions(&input.source_conditions, head)?;
         if source.record.body.archived.is_some() {
