@@ -6,6 +6,22 @@ use serde_json::json;
 use super::Server;
 
 impl Server {
+    /// Opens an upload of `k` with one part. Returns the URI and the body of its completion.
+    pub(super) async fn upload_of_one_part(
+        &self,
+        creation: &[(&str, &str)],
+        part: &[(&str, &str)],
+    ) -> (String, String) {
+        let id = self.send("POST", "/bkt/k?uploads", creation, b"").await.element("UploadId");
+        let part = self.send("PUT", &format!("/bkt/k?uploadId={id}&partNumber=1"), part, b"x").await;
+        let part =
+            format!("<Part><PartNumber>1</PartNumber><ETag>{}</ETag></Part>", part.header("etag").unwrap());
+        (
+            format!("/bkt/k?uploadId={id}"),
+            format!("<CompleteMultipartUpload>{part}</CompleteMultipartUpload>"),
+        )
+    }
+
     /// Sets a policy that allows everything to everybody, except an action on a resource under a condition.
     pub(super) async fn deny(&self, action: &str, resource: &str, condition: Value) {
         self.send("DELETE", "/bkt?publicAccessBlock", &[], b"").await;

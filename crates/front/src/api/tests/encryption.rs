@@ -319,3 +319,22 @@ async fn a_read_with_an_intact_key_of_another_length_is_denied() {
     assert_eq!(read("kAFQmDzST7DWlj99KOF/cg==").await, (403, "AccessDenied".to_owned()));
     assert_eq!(read("DWygnHRtgiJ77HCm+1rvHw==").await, (400, "InvalidArgument".to_owned()));
 }
+
+#[actix_rt::test]
+async fn a_block_of_customer_keys_covers_open_uploads_and_appends() {
+    let (server, key) = (server().await, customer_key());
+    server.send("PUT", "/bkt/log", &key, b"x").await;
+    let (upload, parts) = server.upload_of_one_part(&key, &key).await;
+    let append = [&key[..], &[("x-amz-write-offset-bytes", "1")]].concat();
+    for (blocked, status) in [("SSE-C", 403), ("NONE", 200)] {
+        let rule = format!(
+            "<ServerSideEncryptionConfiguration><Rule><BlockedEncryptionTypes><EncryptionType>{blocked}</EncryptionType>\
+            </BlockedEncryptionTypes></Rule></ServerSideEncryptionConfiguration>"
+        );
+        assert_eq!(server.send("PUT", "/bkt?encryption", &[], rule.as_bytes()).await.status, 200);
+        assert_eq!(server.send("GET", "/bkt/log", &key, b"").await.text(), "x");
+        assert_eq!(server.send("PUT", "/bkt/log", &append, b"y").await.status, status);
+        assert_eq!(server.send("PUT", &format!("{upload}&partNumber=2"), &key, b"y").await.status, status);
+        assert_eq!(server.send("POST", &upload, &[], parts.as_bytes()).await.status, status);
+    }
+}

@@ -107,10 +107,7 @@ impl OperationContext<'_> {
             || Ok::<_, Error>(configured::<BucketEncryption>(&bucket.record)?.map(|configured| configured.0));
         match requested {
             EncryptionRequest::Customer(key) => {
-                if configured()?.is_some_and(|configured| configured.blocks_customer_keys == Some(true)) {
-                    let message = "The bucket blocks server-side encryption with customer-provided keys";
-                    return Err(Error::with(ErrorCode::AccessDenied, message));
-                }
+                require_customer_keys(bucket)?;
                 self.require_tls(key)?;
                 Ok(Some(KeyHolder::Customer))
             }
@@ -183,20 +180,23 @@ impl OperationContext<'_> {
     /// Returns the cipher of a part. All parts have the encryption that the upload was created with.
     pub(in crate::ops) async fn part_cipher(
         &self,
+        bucket: &Bucket,
         upload: &Upload,
         customer: Option<&CustomerKey>,
     ) -> Result<Option<Cipher>, Error> {
         let encryption = upload.encryption.as_deref();
         check_upload_key(encryption, customer)?;
-        self.cipher_for(encryption, customer).await
+        self.cipher_for(bucket, encryption, customer).await
     }
 
     /// Returns the cipher for new content of an existing object or upload.
     pub(in crate::ops) async fn cipher_for(
         &self,
+        bucket: &Bucket,
         encryption: Option<&Encryption>,
         customer: Option<&CustomerKey>,
     ) -> Result<Option<Cipher>, Error> {
+        refuse_blocked(bucket, encryption)?;
         let key = self.data_key(encryption, customer).await?;
         Ok(key.zip(encryption).map(|(key, of)| Cipher { key, hides_md5: hides_md5(&of.holder) }))
     }
@@ -213,6 +213,24 @@ impl OperationContext<'_> {
             )),
         }
     }
+}
+
+/// Refuses new content with an encryption that the bucket blocks, also for an upload or an object from before the block.
+pub(in crate::ops) fn refuse_blocked(bucket: &Bucket, encryption: Option<&Encryption>) -> Result<(), Error> {
+    match encryption.map(|encryption| &encryption.holder) {
+        Some(KeyHolder::Customer) => require_customer_keys(bucket),
+        _ => Ok(()),
+    }
+}
+
+fn require_customer_keys(bucket: &Bucket) -> Result<(), Error> {
+    if configured::<BucketEncryption>(&bucket.record)?
+        .is_some_and(|rule| rule.0.blocks_customer_keys == Some(true))
+    {
+        let message = "The bucket blocks server-side encryption with customer-provided keys";
+        return Err(Error::with(ErrorCode::AccessDenied, message));
+    }
+    Ok(())
 }
 
 /// Checks the SSE-C key of a CompleteMultipartUpload request. The key is required if the client chose a

@@ -27,6 +27,7 @@ use crate::store::records::Encryption;
 use crate::store::records::KeyHolder;
 
 pub(super) use data_keys::check_completion;
+pub(super) use data_keys::refuse_blocked;
 pub use key_service::KeyError;
 pub use key_service::KeyFuture;
 pub use key_service::KeyId;

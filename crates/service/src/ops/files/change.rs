@@ -20,6 +20,7 @@ use crate::auth::sign::encoded;
 use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::ops::bucket::configured;
+use crate::ops::encryption::refuse_blocked;
 use crate::ops::object::ObjectRef;
 use crate::ops::object::copy_plan::CopyContent;
 use crate::ops::object::copy_plan::CopyPlan;
@@ -407,6 +408,7 @@ impl FileLayer<'_> {
             self.require(source, FileAccess::Object(read, from)).await?;
             self.require(target, at_target(set)).await?;
         }
+        refuse_blocked(&target.row, body.encryption.as_deref().filter(|_| is_copy))?;
         // A task has no keys and reads no content, so it can only share that of its source.
         let default = self.service.default_key_holder(&target.row, None)?.filter(|_| is_copy);
         let reason = match plan.content(default.as_ref()) {

@@ -8,6 +8,7 @@ use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::encryption::EncryptionInfo;
 use crate::ops::encryption::check_completion;
+use crate::ops::encryption::refuse_blocked;
 use crate::ops::object;
 use crate::ops::object::Expiration;
 use crate::ops::object::OBJECT_BYTES_MAX;
@@ -89,8 +90,10 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     check_order(&input.parts)?;
     let sent = SentChecksums::read(call, input, bucket.record.id, &id).await?;
     let input = &*sent.without_disregarded(input);
-    let plan =
-        |upload: &Upload, parts: &[Part]| plan_completion(input, upload, &sent.applied_to(input, parts)?);
+    let plan = |upload: &Upload, parts: &[Part]| {
+        refuse_blocked(&bucket, upload.encryption.as_deref())?;
+        plan_completion(input, upload, &sent.applied_to(input, parts)?)
+    };
     let elsewhere = call.current_elsewhere(&bucket, (&target.bucket, &target.key), &input.conditions).await?;
     let predecessor = required_predecessor(call, input, &bucket, &id).await?;
     let check_current = |current: Option<&_>| {

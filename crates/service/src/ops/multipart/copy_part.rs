@@ -62,7 +62,7 @@ const ATTEMPTS_MAX: usize = 16;
 pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, Error> {
     let number = part_number(input.number)?;
     let open = call.open_upload(&input.target).await?;
-    let cipher = call.part_cipher(&open.upload, input.customer_key.as_ref()).await?;
+    let cipher = call.part_cipher(&open.bucket, &open.upload, input.customer_key.as_ref()).await?;
     let (mut reader, source_version) = open_source(call, input).await?;
     let room = call.room_for(&open.bucket, BodyPlace::Part(&open.id, number), reader.length()).await?;
     let owner = call.part_blob_owner(&open, &input.target.key, number);

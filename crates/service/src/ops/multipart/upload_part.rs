@@ -52,7 +52,7 @@ pub async fn run(
     let number = part_number(input.number)?;
     let open = call.open_upload(&input.target).await?;
     let algorithm = algorithm(&open, input.algorithm)?;
-    let cipher = call.part_cipher(&open.upload, input.customer_key.as_ref()).await?;
+    let cipher = call.part_cipher(&open.bucket, &open.upload, input.customer_key.as_ref()).await?;
     let room = call.room_for(&open.bucket, BodyPlace::Part(&open.id, number), body.length()).await?;
     let owner = call.part_blob_owner(&open, &input.target.key, number);
     let options = StageOptions { max_bytes: BODY_BYTES_MAX, algorithm, owner, cipher };

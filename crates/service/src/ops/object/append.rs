@@ -70,7 +70,7 @@ pub async fn run(
             refuse_other_attributes(call, &current.record, &new, has_acl)?;
             Box::pin(authorize_kept(call, &name, &current.record, &new)).await?;
             new.encryption.clone_from(&current.record.body.encryption);
-            call.cipher_for(new.encryption.as_deref(), requested.customer_key()).await?
+            call.cipher_for(&bucket, new.encryption.as_deref(), requested.customer_key()).await?
         }
         None => call.encrypt(&bucket, &mut new, &requested).await?,
     };
