@@ -84,7 +84,7 @@ impl UploadTable<'_> {
             change.rows().set_scope(scope);
             self.consume_parts(change.rows(), &rows, &chosen);
             *was_charged = self.store.charges().discharge_upload(change.rows(), source, id).await?;
-            self.end_upload(change.rows(), source, &upload, completed_outcome(&committed), Vec::new());
+            self.end_upload(change.rows(), source, &upload, completed_outcome(&committed), Vec::new(), None);
             change.rows().set_scope(RowScope::Transaction);
             failpoint!("store::chunks::before_commit");
             Ok(Some(committed))

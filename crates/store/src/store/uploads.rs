@@ -29,7 +29,6 @@ use super::commit::bucket_transaction;
 use super::objects::object::CommittedObject;
 use super::objects::object::NewObject;
 use super::objects::object::PendingObject;
-use crate::auth::sign::encoded;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::base::UploadId;
@@ -169,21 +168,11 @@ impl<'a> UploadTable<'a> {
         id: &UploadId,
     ) -> Result<Option<CreationHeaders>, Error> {
         if let Some(open) = self.detailed(bucket, key, id).await? {
-            let DetailedUpload { upload, predecessor, mut headers } = open.record;
-            if let Some((_, tags)) =
-                headers.iter_mut().find(|(name, tags)| name == "x-amz-tagging" && tags.is_empty())
-            {
-                let pairs =
-                    upload.tags.iter().map(|(key, value)| format!("{}={}", encoded(key), encoded(value)));
-                *tags = Vec::from_iter(pairs).join("&");
-            }
-            headers.retain(|(_, value)| !value.is_empty());
-            return Ok(predecessor.and(Some(headers)));
+            return Ok(open.record.predecessor.and(Some(open.record.headers)));
         }
-        let row = keys::ended_upload(bucket, key.as_str(), id);
-        let ended = self.store.metadata.get::<DetailedEndedUpload>(&row).await?;
+        let ended = self.detailed_ended(bucket, key, id).await?;
         // An ended upload without headers may be of an earlier release. A repetition changes nothing, so its own can count.
-        Ok(ended.map(|row| row.record.headers).filter(|headers| !headers.is_empty()))
+        Ok(ended.map(|ended| ended.headers).filter(|headers| !headers.is_empty()))
     }
 
     /// Returns the initiator of an open or recently ended upload.
@@ -197,8 +186,23 @@ impl<'a> UploadTable<'a> {
         if let Some(open) = self.get(bucket, key, id).await? {
             return Ok(Some(open.record.initiator_id().to_owned()));
         }
-        let row = keys::ended_upload(bucket, key.as_str(), id);
-        Ok(self.store.metadata.get::<DetailedEndedUpload>(&row).await?.map(|row| row.record.initiator))
+        Ok(self.detailed_ended(bucket, key, id).await?.map(|ended| ended.initiator))
+    }
+
+    /// Returns an upload if it has ended recently.
+    #[doc(hidden)]
+    pub async fn detailed_ended(
+        self,
+        bucket: BucketId,
+        key: &ObjectKey,
+        id: &UploadId,
+    ) -> Result<Option<DetailedEndedUpload>, Error> {
+        Ok(self
+            .store
+            .metadata
+            .get(&keys::ended_upload(bucket, key.as_str(), id))
+            .await?
+            .map(|row| row.record))
     }
 
     async fn detailed(
@@ -367,13 +371,15 @@ impl<'a> UploadTable<'a> {
     }
 
     /// Creates an object from an upload. `plan` gets the upload with all its parts and chooses those of the
-    /// object. `check` gets the current object, as in [`super::ObjectIndex::put_object`].
+    /// object. `check` gets the current object, as in [`super::ObjectIndex::put_object`]. `composite` is kept
+    /// for a repetition: a verified checksum of the request that the object does not get.
     #[doc(hidden)]
     pub async fn complete_upload<R>(
         self,
         bucket: &Bucket,
         (key, id): (&ObjectKey, &UploadId),
         cause: &ChangeOrigin,
+        composite: Option<&Checksum>,
         plan: impl Fn(&Upload, &[Part]) -> Result<Completion, R>,
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<CompleteOutcome, UpdateError<R>> {
@@ -398,7 +404,14 @@ impl<'a> UploadTable<'a> {
             *was_charged = self.store.charges().discharge_upload(change.rows(), bucket_id, id).await?;
             change.write(&mut pending, Provenance::Dated, &check).await?;
             let committed = CommittedObject::of(change.key, &pending.object);
-            self.end_upload(change.rows(), bucket_id, &upload, completed_outcome(&committed), headers);
+            self.end_upload(
+                change.rows(),
+                bucket_id,
+                &upload,
+                completed_outcome(&committed),
+                headers,
+                composite.cloned(),
+            );
             Ok(CompleteOutcome::Done(committed))
         };
         let mut cleanup = (false, false);
@@ -454,6 +467,7 @@ impl<'a> UploadTable<'a> {
         upload: &Stored<Upload>,
         outcome: UploadOutcome,
         headers: CreationHeaders,
+        composite: Option<Checksum>,
     ) {
         let Upload { key, id, .. } = &upload.record;
         let open = keys::open_upload(bucket, key, id);
@@ -461,8 +475,10 @@ impl<'a> UploadTable<'a> {
         transaction.delete(open);
         let initiator = upload.record.initiator_id().to_owned();
         let ended = EndedUpload { id: *id, at: self.store.clock.now(), outcome };
-        transaction
-            .put(keys::ended_upload(bucket, key, id), &DetailedEndedUpload { ended, headers, initiator });
+        transaction.put(
+            keys::ended_upload(bucket, key, id),
+            &DetailedEndedUpload { ended, headers, initiator, composite },
+        );
     }
 
     pub(super) fn pending_object(self, upload: &Upload, completion: Completion) -> PendingObject {
@@ -521,7 +537,7 @@ impl<'a> UploadTable<'a> {
             let rows = self.part_rows(Some(bucket), id, 0, PARTS_MAX).await?;
             let mut transaction = Transaction::new();
             self.consume_parts(&mut transaction, &rows, &[]);
-            self.end_upload(&mut transaction, bucket, &upload, UploadOutcome::Aborted, headers);
+            self.end_upload(&mut transaction, bucket, &upload, UploadOutcome::Aborted, headers, None);
             let was_charged = self.store.charges().discharge_upload(&mut transaction, bucket, id).await?;
             if self.store.try_commit(transaction).await? {
                 self.limit_ended_uploads(bucket, was_charged).await;

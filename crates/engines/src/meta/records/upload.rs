@@ -157,13 +157,15 @@ pub struct DetailedEndedUpload {
     pub headers: CreationHeaders,
     /// Canonical id or ARN of the initiator. Empty in the rows of earlier releases.
     pub initiator: String,
+    /// The composite checksum of the completion, if the object has another checksum.
+    pub composite: Option<Checksum>,
 }
 
 impl Record for DetailedEndedUpload {
-    const FORMAT: u8 = 4;
+    const FORMAT: u8 = 5;
 
     fn added_since(format: u8) -> usize {
-        EndedUpload::added_since(format) + 2 * usize::from(format < Self::FORMAT)
+        EndedUpload::added_since(format) + 2 * usize::from(format < 4) + usize::from(format < 5)
     }
 }
 

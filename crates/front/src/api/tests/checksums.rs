@@ -156,8 +156,11 @@ async fn an_upload_without_an_algorithm_verifies_a_composite_checksum() {
     );
     let complete =
         async |value: &str| server.send("POST", &upload, &[(crc.header(), value)], parts.as_bytes()).await;
-    assert_eq!(complete(&format!("{}-1", sum(crc, b"other"))).await.error(), (400, "BadDigest".to_owned()));
     for _ in 0..2 {
+        assert_eq!(
+            complete(&format!("{}-1", sum(crc, b"other"))).await.error(),
+            (400, "BadDigest".to_owned())
+        );
         let done = complete(&format!("{}-1", sum(crc, of(crc, b"hello").value()))).await;
         assert_eq!(done.element("ChecksumCRC64NVME"), sum(ChecksumAlgorithm::Crc64Nvme, b"hello"));
     }

@@ -136,3 +136,26 @@ async fn the_default_encryption_of_a_bucket_is_no_inherited_attribute() {
         200
     );
 }
+
+#[actix_rt::test]
+async fn long_attributes_of_an_upload_count_for_its_completion_and_its_repetition() {
+    let server = Server::with_bucket().await;
+    let tags = format!("owner=a%2B%3D+b&a={0}&b={0}", "%E6%97%A5".repeat(250));
+    let grants = ["uri=http://acs.amazonaws.com/groups/s3/LogDelivery"; 100].join(",");
+    server.send("DELETE", "/bkt?ownershipControls", &[], b"").await;
+    let (upload, parts) =
+        server.upload_of_one_part(&[("x-amz-tagging", &tags), ("x-amz-grant-read", &grants)], &[]).await;
+    server
+        .deny("s3:PutObject", "bkt/*", json!({ "StringLike": { "s3:x-amz-grant-read": "*LogDelivery" } }))
+        .await;
+    assert_eq!(server.send("POST", &upload, &[], parts.as_bytes()).await.status, 403);
+    server
+        .deny("s3:PutObject", "bkt/k", json!({ "StringNotEquals": { "s3:RequestObjectTag/owner": "a+= b" } }))
+        .await;
+    for _ in 0..2 {
+        assert_eq!(server.send("POST", &upload, &[], parts.as_bytes()).await.status, 200);
+    }
+    let padded = format!("id={}000000000000", " ".repeat(5000));
+    let refused = server.send("POST", "/bkt/other?uploads", &[("x-amz-grant-read", &padded)], b"").await;
+    assert_eq!(refused.error(), (400, "MetadataTooLarge".to_owned()));
+}

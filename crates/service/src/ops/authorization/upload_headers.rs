@@ -8,7 +8,6 @@ use super::LoadedTarget;
 use super::RequestedChange;
 use super::requested_tags;
 use crate::base::Caller;
-use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::ops::RequestContext;
 use crate::policy::Authorized;
@@ -16,8 +15,10 @@ use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
 use crate::s3::date;
+use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::store::records::CreationHeaders;
+use crate::store::records::Upload;
 
 /// The headers that decide the attributes of an upload when it is created, and that condition keys read. None contains a secret.
 const OF_CREATION: [&str; 15] = [
@@ -41,26 +42,43 @@ const OF_CREATION: [&str; 15] = [
 /// The condition key whose value at the creation is stored with them. Otherwise a slow upload would fall below a minimum.
 const RETENTION_DAYS: &str = "s3:object-lock-remaining-retention-days";
 
-/// Maximum length of all stored values. No quota counts them.
+/// The headers whose values the quota counts as attributes of the upload. Each has a limit of its own.
+const COUNTED: [&str; 3] =
+    ["x-amz-server-side-encryption-aws-kms-key-id", "x-amz-website-redirect-location", "x-amz-tagging"];
+
+/// Maximum length of the other values together. Only padding can exceed it.
 const BYTES_MAX: usize = 4096;
 
-/// Returns the headers to store with a new upload. Those that exceed the limit are left out, so they meet no policy later.
-pub(in crate::ops) fn creation_headers(request: &dyn RequestValues, now: Timestamp) -> CreationHeaders {
-    let mut room = BYTES_MAX;
+/// Further length for each grant, which suffices for a canonical id or an e-mail address.
+const GRANT_BYTES_MAX: usize = 128;
+
+/// Returns the headers to store with a new upload.
+///
+/// # Errors
+/// `MetadataTooLarge`. A header that was left out would escape a later Deny.
+pub(in crate::ops) fn creation_headers(
+    request: &dyn RequestValues,
+    upload: &Upload,
+) -> Result<CreationHeaders, Error> {
     let stored = |name: &str| {
-        let value = request.header(name).filter(|value| !value.is_empty())?;
-        let Some(rest) = room.checked_sub(value.len()) else {
-            // An empty value stands for the tags of the upload.
-            return (name == "x-amz-tagging").then(|| (name.to_owned(), String::new()));
+        let value = match name {
+            "x-amz-tagging" => tagging_header(&upload.tags),
+            _ => request.header(name)?.into_owned(),
         };
-        room = rest;
-        Some((name.to_owned(), value.into_owned()))
+        (!value.is_empty()).then(|| (name.to_owned(), value))
     };
+    let mut headers: CreationHeaders = OF_CREATION.into_iter().filter_map(stored).collect();
+    let uncounted = headers.iter().filter(|(name, _)| !COUNTED.contains(&name.as_str()));
+    let limit = BYTES_MAX + upload.acl.as_ref().map_or(0, Vec::len) * GRANT_BYTES_MAX;
+    if uncounted.map(|(_, value)| value.len()).sum::<usize>() > limit {
+        let message = format!("The headers for the ACL and the lock of this upload exceed {limit} bytes.");
+        return Err(Error::with(ErrorCode::MetadataTooLarge, message));
+    }
     let until =
         request.header("x-amz-object-lock-retain-until-date").and_then(|until| date::parse_iso(&until));
-    let days = until
-        .map(|until| (RETENTION_DAYS.to_owned(), until.since(now).as_secs().div_ceil(86_400).to_string()));
-    OF_CREATION.into_iter().filter_map(stored).chain(days).collect()
+    let days = until.map(|until| until.since(upload.initiated).as_secs().div_ceil(86_400));
+    headers.extend(days.map(|days| (RETENTION_DAYS.to_owned(), days.to_string())));
+    Ok(headers)
 }
 
 /// Returns the `x-amz-tagging` of these tags, with only the escapes that its parser needs.
@@ -109,10 +127,6 @@ impl Authorizer<'_> {
         let (Some(key), Some(Ok(id))) = (target.key, id.map(str::parse)) else { return evaluate(&[]) };
         let bucket = target.bucket.bucket().record.id;
         match self.service.store.uploads().creation_headers(bucket, key, &id).await? {
-            // An ended upload no longer has its long tags, so a repetition is also tried without attributes.
-            Some(headers) if headers.iter().any(|(_, value)| value.is_empty()) => {
-                Ok(evaluate(&headers)?.or(evaluate(&[])?))
-            }
             Some(headers) => evaluate(&headers),
             // An upload that was open during the upgrade goes on under the rule of its release.
             None => self.evaluate(permission, Some(target), change),

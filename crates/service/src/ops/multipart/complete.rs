@@ -89,6 +89,7 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     }
     check_order(&input.parts)?;
     let sent = SentChecksums::read(call, input, bucket.record.id, &id).await?;
+    let composite = sent.verified_composite(input);
     let input = &*sent.without_disregarded(input);
     let plan = |upload: &Upload, parts: &[Part]| {
         refuse_blocked(&bucket, upload.encryption.as_deref())?;
@@ -105,13 +106,15 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     };
     let upload = (&target.key, &id);
     let (uploads, cause) = (call.store().uploads(), call.cause());
-    let mut result = uploads.complete_upload(&bucket, upload, &cause, plan, check_current).await;
+    let mut result =
+        uploads.complete_upload(&bucket, upload, &cause, composite.as_ref(), plan, check_current).await;
     // Another completion may have ended the upload after this one read it, and taken its parts or created the object that the
     // conditions exclude. Then both get the same reply.
     if matches!(result, Err(UpdateError::Refused(_) | UpdateError::OverQuota))
         && uploads.get(bucket.record.id, &target.key, &id).await?.is_none()
     {
-        result = uploads.complete_upload(&bucket, upload, &cause, plan, check_current).await;
+        result =
+            uploads.complete_upload(&bucket, upload, &cause, composite.as_ref(), plan, check_current).await;
     }
     let (done, is_repeated) = match result? {
         CompleteOutcome::Done(done) => (done, false),
@@ -120,7 +123,8 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     };
     // The object that another server copies has the ETag of its original.
     if is_repeated && call.original.is_none() {
-        check_repetition(input, &done)?;
+        let ended = uploads.detailed_ended(bucket.record.id, &target.key, &id).await?;
+        check_repetition(input, &done, ended.and_then(|ended| ended.composite))?;
     }
     // Only the row has the tags, which lifecycle rules can depend on, and the encryption after an earlier completion.
     let is_needed = is_repeated || bucket.record.documents.get(BucketLifecycle::SUB_RESOURCE).is_some();
@@ -156,8 +160,9 @@ fn conflict(key: &ObjectKey) -> Error {
     Error::with(ErrorCode::ConditionalRequestConflict, message).element("Key", key.as_str())
 }
 
-/// Checks that a completion of an upload that has ended describes the object that was created from it.
-fn check_repetition(input: &Input, done: &CommittedObject) -> Result<(), Error> {
+/// Checks that a completion of an upload that has ended describes the object that was created from it. `composite` is the
+/// checksum of the first completion, if the object has not got it.
+fn check_repetition(input: &Input, done: &CommittedObject, composite: Option<Checksum>) -> Result<(), Error> {
     let digests: Vec<_> =
         listed_parts(input).map_while(|part| Some(part.etag.parse::<ETag>().ok()?.md5())).collect();
     if ETag::multipart(digests.into_iter()) != done.etag
@@ -166,11 +171,12 @@ fn check_repetition(input: &Input, done: &CommittedObject) -> Result<(), Error> 
         let error = Error::no_such_upload(&input.target.upload_id);
         return Err(Error { message: "The upload was already completed with other parts.".into(), ..error });
     }
-    // A type without a checksum says nothing about the content.
-    let is_composite = done.checksum.as_ref().is_some_and(|done| done.kind == ChecksumType::Composite);
-    match input.checksum.is_none() || !is_composite && composite_checksum(input).is_some() {
-        true => Ok(()),
-        false => check_checksum(input, done.checksum.as_ref()),
+    match composite_checksum(input).zip(composite) {
+        Some((sent, first)) if sent == (first.algorithm(), &first.to_base64()) => Ok(()),
+        Some(((algorithm, _), _)) => Err(bad_digest(algorithm)),
+        // A type without a checksum says nothing about the content.
+        None if input.checksum.is_none() => Ok(()),
+        None => check_checksum(input, done.checksum.as_ref()),
     }
 }
 
@@ -322,12 +328,13 @@ fn check_checksum(input: &Input, computed: Option<&ObjectChecksum>) -> Result<()
     }
     match computed.is_some_and(|computed| matches_text(computed, text)) {
         true => Ok(()),
-        false => {
-            let message =
-                format!("The {} you specified did not match the calculated checksum.", algorithm.name());
-            Err(Error::with(ErrorCode::BadDigest, message))
-        }
+        false => Err(bad_digest(*algorithm)),
     }
+}
+
+fn bad_digest(algorithm: ChecksumAlgorithm) -> Error {
+    let message = format!("The {} you specified did not match the calculated checksum.", algorithm.name());
+    Error::with(ErrorCode::BadDigest, message)
 }
 
 /// Returns whether the parts of a request have SHA digests although the upload has no algorithm. Their type is disregarded with them.

@@ -84,11 +84,8 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
         encryption: new.encryption,
         restoration: None,
     };
-    let detailed = DetailedUpload {
-        upload,
-        predecessor: Some(predecessor),
-        headers: creation_headers(call.context.request, call.service.clock.now()),
-    };
+    let headers = creation_headers(call.context.request, &upload)?;
+    let detailed = DetailedUpload { upload, predecessor: Some(predecessor), headers };
     call.store().uploads().create_detailed(&bucket, &detailed).await?;
     let upload = detailed.upload;
     let encryption = EncryptionInfo::of(upload.encryption.as_deref(), requested.customer_key());

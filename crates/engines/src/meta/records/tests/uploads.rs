@@ -77,8 +77,9 @@ fn ended_uploads_with_and_without_headers_read_each_other() {
         ended: ended.clone(),
         initiator: "me".to_owned(),
         headers: vec![("n".to_owned(), "v".to_owned())],
+        composite: None,
     };
-    assert_row(&detailed, 4, "06*16 09 01 01 01 'n' 01 'v' 02 'me'");
+    assert_row(&detailed, 5, "06*16 09 01 01 01 'n' 01 'v' 02 'me' 00");
     let key = keys::system("row");
     assert_eq!(codec::decode::<EndedUpload>(&key, &codec::encode(&detailed)).unwrap().record, ended);
     let old = codec::decode::<DetailedEndedUpload>(&key, &codec::encode(&ended)).unwrap().record;
