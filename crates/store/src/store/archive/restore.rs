@@ -62,7 +62,8 @@ impl<'a> ArchiveQueue<'a> {
         Ok(bytes)
     }
 
-    /// Releases the copies of a version on the volumes. If the archive has lost its files, they stay for the scrub to repair it.
+    /// Releases the copies of a version on the volumes, after reading all of it from the archive. If that finds damage, they stay
+    /// for the scrub to repair it.
     pub(super) async fn expire_restore<P: Throttle>(
         self,
         version: Version<'_>,
@@ -71,7 +72,7 @@ impl<'a> ArchiveQueue<'a> {
         let object = &version.object.record;
         let Some(archived) = &object.body.archived else { return Ok(0) };
         for blob in self.store.objects().blobs_of(object).await?.unwrap_or_default() {
-            let verified = self.verify_part((archived.id, blob), false, throttle).await;
+            let verified = self.verify_part((archived.id, blob), true, throttle).await;
             verified.inspect_err(|error| self.note_error(archived.id, error))?;
         }
         self.commit_move(version, Archived { id: archived.id, restoration: None }, StagedBlobs::default())

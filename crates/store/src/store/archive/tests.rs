@@ -266,11 +266,17 @@ async fn a_restored_object_is_on_the_volumes_until_it_expires() {
     assert_eq!(remote.asked.load(Ordering::Relaxed), asked, "it is read from the volumes");
 
     timer::sleep(day).await;
-    let (archive, lost) = (fixture.store.archive_queue(), std::mem::take(&mut *remote.objects.lock()));
-    let due = archive.moves(100).await.unwrap();
-    assert!(archive.settle_move(&due[0], &Unthrottled).await.is_err(), "the last copy stays");
-    assert_eq!(archive.take_suspects().len(), 1);
-    *remote.objects.lock() = lost;
+    let (archive, sound) = (fixture.store.archive_queue(), remote.objects.lock().clone());
+    let mut damaged = sound.clone();
+    let slice = damaged.values_mut().max_by_key(|slice| slice.len()).unwrap();
+    *slice = [&[!slice[0]], &slice[1..]].concat().into();
+    for state in [BTreeMap::new(), damaged] {
+        *remote.objects.lock() = state;
+        let due = archive.moves(100).await.unwrap();
+        assert!(archive.settle_move(&due[0], &Unthrottled).await.is_err(), "the last copy stays");
+        assert_eq!(archive.take_suspects().len(), 1);
+    }
+    *remote.objects.lock() = sound;
     settle(&fixture).await;
     assert_eq!(fixture.files().len(), 0);
     assert!(fixture.get(&bucket, "key").await.unwrap() == content);
