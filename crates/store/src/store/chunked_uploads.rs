@@ -69,6 +69,7 @@ impl UploadTable<'_> {
             chosen.sort_by_key(|part| part.number);
             completion.parts.iter_mut().zip(1..).for_each(|(part, number)| part.number = number);
             let mut pending = self.pending_object(&with_attributes(&upload.record, new.clone()), completion);
+            Box::pin(self.store.maintenance().verify_reused(&pending)).await?;
             // The buckets can be in different databases, so the object gets inline bodies of its own, as a copy does.
             let scope =
                 if source == change.key.bucket { RowScope::Transaction } else { RowScope::Bucket(source) };

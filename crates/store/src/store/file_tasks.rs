@@ -275,6 +275,10 @@ impl TaskStep<'_> {
     ) -> Result<(), UpdateError<()>> {
         loop {
             let result = self.change(item, key, &object).await;
+            // One lost file must not stop the task.
+            if let Err(UpdateError::Store(Error::Damaged { .. })) = result {
+                return Err(UpdateError::Refused(()));
+            }
             let Err(UpdateError::Refused(())) = result else { return result };
             match self.store.objects().read_row(object.row.clone()).await? {
                 Some(now)

@@ -400,6 +400,7 @@ impl<'a> UploadTable<'a> {
                 *is_redundant = true;
                 return Ok(CompleteOutcome::Done(CommittedObject::of(change.key, &existing)));
             }
+            Box::pin(self.store.maintenance().verify_reused(&pending)).await?;
             self.consume_parts(change.rows(), &rows, &pending.parts);
             *was_charged = self.store.charges().discharge_upload(change.rows(), bucket_id, id).await?;
             change.write(&mut pending, Provenance::Dated, &check).await?;

@@ -65,3 +65,33 @@ async fn damage_further_on_breaks_off_one_reply_and_is_an_error_status_for_the_n
     std::fs::write(&path, sound).unwrap();
     assert!(drain(&mut open(0..3 << 20).await.unwrap()).await.unwrap() == content);
 }
+
+#[actix_rt::test]
+async fn a_part_that_is_known_to_be_lost_replaces_no_object() {
+    let (server, content) = (Server::with_bucket().await, body(1, LARGE));
+    server.send("PUT", "/bkt/k", &[], b"sound").await;
+    server.send("PUT", "/bkt/source", &[], &content).await;
+    let upload = format!(
+        "/bkt/k?uploadId={}",
+        server.send("POST", "/bkt/k?uploads", &[], b"").await.element("UploadId")
+    );
+    let put_part = async || server.send("PUT", &format!("{upload}&partNumber=1"), &[], &content).await;
+    let part = format!(
+        "<Part><PartNumber>1</PartNumber><ETag>{}</ETag></Part>",
+        put_part().await.header("etag").unwrap()
+    );
+    let parts = format!("<CompleteMultipartUpload>{part}</CompleteMultipartUpload>");
+    for (_, name, path) in server.fixture.part_files() {
+        std::fs::write(path, "damaged").unwrap();
+        server.fixture.repair_as_suspect(name.blob).await;
+    }
+    assert_eq!(server.send("PUT", "/bkt/k", &[("x-amz-copy-source", "bkt/source")], b"").await.status, 500);
+    assert_eq!(server.send("POST", &upload, &[], parts.as_bytes()).await.status, 500);
+    for (uri, status) in [("/bkt/k?renameObject", 500), ("/bkt/aside?renameObject", 200)] {
+        assert_eq!(server.send("PUT", uri, &[("x-amz-rename-source", "source")], b"").await.status, status);
+    }
+    assert_eq!(server.send("GET", "/bkt/k", &[], b"").await.text(), "sound");
+    put_part().await;
+    assert_eq!(server.send("POST", &upload, &[], parts.as_bytes()).await.status, 200);
+    assert!(server.send("GET", "/bkt/k", &[], b"").await.body == content);
+}

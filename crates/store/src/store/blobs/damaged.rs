@@ -1,4 +1,4 @@
-//! Names the objects that a missing or damaged part belongs to.
+//! Finds parts that cannot be read, and names the objects that they belong to.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -15,10 +15,13 @@ use crate::meta::keys;
 use crate::meta::keys::ParsedKey;
 use crate::meta::records;
 use crate::meta::records::Empty;
+use crate::meta::records::Layout;
+use crate::meta::records::PartBody;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::TrashKey;
 use crate::store::Unthrottled;
+use crate::store::objects::object::PendingObject;
 use crate::store::transfer::blob::read_whole;
 
 /// Maximum number of objects that are named for one part. Copies of an object share its parts.
@@ -73,6 +76,36 @@ impl BlobMaintenance<'_> {
             }
         }
         Ok(None)
+    }
+
+    /// Reads those blobs of a new version that are known to be damaged, so that lost content neither is acknowledged nor replaces
+    /// a sound object. A blob that only lacks some copies is not read.
+    pub(in crate::store) async fn verify_reused(self, pending: &PendingObject) -> Result<(), Error> {
+        let whole = match pending.object.body.layout {
+            Layout::Blob(blob) => PartBody::Blob(blob),
+            _ => PartBody::Empty,
+        };
+        for body in pending.parts.iter().map(|part| part.body).chain([whole]) {
+            if let PartBody::Blob(blob) = body
+                && self.may_be_lost(blob).await?
+                && let Err(error) = Box::pin(read_whole(self.store, blob, &Unthrottled)).await
+                // Otherwise its owner has changed, and the commit has a conflict.
+                && self.is_referenced(blob).await?
+            {
+                return Err(error);
+            }
+        }
+        Ok(())
+    }
+
+    async fn may_be_lost(self, blob: BlobId) -> Result<bool, Error> {
+        let is_suspect = self.store.inspection.suspect_blobs.contains(blob);
+        // A shared database would get a statement for each part.
+        if self.store.is_shared() && !is_suspect {
+            return Ok(false);
+        }
+        let row = self.store.metadata.get::<records::RepairTask>(&keys::repair(blob)).await?;
+        Ok(row.is_some_and(|row| is_suspect || usize::from(row.record.missing) >= self.store.replicas()))
     }
 
     /// Returns the objects and uploads that reference these blobs.

@@ -77,6 +77,7 @@ impl<'a> ObjectIndex<'a> {
                 }
                 current = now;
             };
+            Box::pin(self.store.maintenance().verify_reused(&pending)).await?;
             // The write reads the object again. If another append was committed in between, this precondition fails.
             let row = change.key.current();
             change.rows().expect_unchanged(row, revision(current.as_ref()));

@@ -266,6 +266,7 @@ impl<'a> ObjectIndex<'a> {
         let Some(mut pending) = self.sharing_content(from, object).await? else {
             return Ok(CopyOutcome::SourceChanged);
         };
+        Box::pin(self.store.maintenance().verify_reused(&pending)).await?;
         let plan = async |mut change: KeyChange<'_>, pending: &mut PendingObject| {
             if change.follows_conflict() && self.has_changed(source).await? {
                 return Ok(CopyOutcome::SourceChanged);

@@ -67,6 +67,12 @@ impl<'a> ObjectIndex<'a> {
         let Some(mut pending) = self.sharing_content(&source.record, object).await? else {
             return Ok(CopyOutcome::SourceChanged);
         };
+        // A lost object can still be moved aside.
+        if let Err(error) = Box::pin(self.store.maintenance().verify_reused(&pending)).await
+            && self.get(bucket.record.id, to).await?.is_some()
+        {
+            return Err(error.into());
+        }
         let keys = (from.as_str(), to.as_str());
         let keeps_id = keeps_shares && is_folder(keys.0) && folder_marks::has_marks(&bucket.record);
         if keeps_id {

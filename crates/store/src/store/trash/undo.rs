@@ -191,9 +191,14 @@ impl Trash<'_> {
         {
             return Err(UpdateError::Refused(WOULD_BE_LOST.to_owned()));
         }
+        let replaces = latest.as_ref().is_some_and(|latest| {
+            !latest.record.head.is_delete_marker && action.displaces(latest, key.versioning)
+        });
         match action {
             RestoreAction::PutBack(past) => {
-                let Some(mut pending) = self.content_of(change.rows(), past).await? else { return Ok(false) };
+                let Some(mut pending) = self.content_of(change.rows(), past, replaces).await? else {
+                    return Ok(false);
+                };
                 if key.versioning == Versioning::Never {
                     pending.object.head.version = VersionId::NULL;
                 }
@@ -203,7 +208,9 @@ impl Trash<'_> {
                 change.insert(latest, &mut pending, provenance).await?;
             }
             RestoreAction::Copy(past) => {
-                let Some(mut pending) = self.content_of(change.rows(), past).await? else { return Ok(false) };
+                let Some(mut pending) = self.content_of(change.rows(), past, replaces).await? else {
+                    return Ok(false);
+                };
                 pending.object.head.modified = self.store.clock.now();
                 change.write(&mut pending, Provenance::Dated, &|_| Ok(())).await?;
             }
@@ -222,12 +229,13 @@ impl Trash<'_> {
     }
 
     /// Returns a new version that shares the content of an earlier one, or `None` if that is gone. An archived version cannot
-    /// share its content, so its entry leaves the trash.
+    /// share its content, so its entry leaves the trash. Lost content is refused if it `replaces` an object.
     async fn content_of(
         self,
         transaction: &mut Transaction,
         past: &PastVersion,
-    ) -> Result<Option<PendingObject>, Error> {
+        replaces: bool,
+    ) -> Result<Option<PendingObject>, UpdateError<String>> {
         let (objects, source, mut object) = (self.store.objects(), &past.source, past.record.clone());
         object.body.replication = None;
         if let Some(name) = TrashKey::of_entry(&source.row).filter(|_| object.body.archived.is_some()) {
@@ -239,6 +247,16 @@ impl Trash<'_> {
             return Ok(parts.map(|parts| PendingObject { parts, ..PendingObject::without_content(object) }));
         }
         transaction.expect(Expect::Revision(source.row.clone(), source.revision));
-        objects.sharing_content(&source.record, object).await
+        let Some(pending) = objects.sharing_content(&source.record, object).await? else { return Ok(None) };
+        if !replaces {
+            return Ok(Some(pending));
+        }
+        match self.store.maintenance().verify_reused(&pending).await {
+            Err(Error::Damaged { .. }) => Err(UpdateError::Refused(
+                "its content is damaged; to restore it anyway, first rename or delete the current object"
+                    .to_owned(),
+            )),
+            verified => Ok(verified.map(|()| Some(pending))?),
+        }
     }
 }
