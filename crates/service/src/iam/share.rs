@@ -97,11 +97,17 @@ impl IamService {
         recipient: &str,
         policies: &mut PolicySet,
     ) -> Result<(), Error> {
+        self.share_policies(account, recipient).await?.iter().try_for_each(|text| policies.add(text))
+    }
+
+    /// Returns the texts of these policies.
+    pub(super) async fn share_policies(
+        &self,
+        account: AccountId,
+        recipient: &str,
+    ) -> Result<Vec<String>, Error> {
         // Each share can have a long key, and the size of a document is limited.
-        self.shares_for(account, recipient)
-            .await?
-            .chunks(6)
-            .try_for_each(|shares| policies.add(&policy(shares)))
+        Ok(self.shares_for(account, recipient).await?.chunks(6).map(policy).collect())
     }
 
     /// Returns the shares of a user or group with their ids, without those whose owner was deleted.

@@ -259,10 +259,12 @@ async fn load_principal(call: &IamContext<'_>, arn: &str) -> Result<Source, Erro
     let boundary = match kind {
         "user" => {
             let user = find::<User>(call, &name, &mut policies).await?;
+            policies.extend(shares::<User>(call, &user.id).await?);
             for group in user.groups.iter().filter_map(|name| Name::existing(name, Name::LONG)) {
                 let row = call.service.store.identities().get::<Group>(&Group::KEY(account, &group)).await?;
                 if let Some(row) = row.filter(|row| !row.record.is_disabled) {
                     add(call.service, account, &row.record, &mut policies).await?;
+                    policies.extend(shares::<Group>(call, &row.record.id).await?);
                 }
             }
             caller.arn = user.arn(account);
@@ -271,7 +273,8 @@ async fn load_principal(call: &IamContext<'_>, arn: &str) -> Result<Source, Erro
             user.boundary
         }
         "group" => {
-            find::<Group>(call, &name, &mut policies).await?;
+            let group = find::<Group>(call, &name, &mut policies).await?;
+            policies.extend(shares::<Group>(call, &group.id).await?);
             None
         }
         "role" => {
@@ -319,6 +322,15 @@ async fn add<E: HasPolicies>(
         policies.extend(managed(service, account, arn).await?);
     }
     Ok(())
+}
+
+/// Returns the policies for the shares and team folders of the entity with this unique id.
+async fn shares<E: Entity>(call: &IamContext<'_>, id: &str) -> Result<Vec<SourcePolicy>, Error> {
+    let texts = call.service.share_policies(call.account, id).await?;
+    Ok(texts
+        .into_iter()
+        .map(|text| SourcePolicy { name: "Shares".to_owned(), kind: E::KIND, text })
+        .collect())
 }
 
 async fn managed(service: &IamService, account: AccountId, arn: &str) -> Result<Option<SourcePolicy>, Error> {

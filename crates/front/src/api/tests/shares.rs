@@ -8,6 +8,7 @@ use super::Server;
 use super::files::Person;
 use super::files::column;
 use super::files::path_of;
+use super::sharing::field;
 use super::sharing::root;
 
 #[actix_rt::test]
@@ -75,6 +76,22 @@ async fn a_share_follows_its_folder_and_ends_with_it() {
     ada.call("POST", "delete", json!({ "keys": ["done/"] })).await;
     ada.put(&["done/a"]).await;
     assert_eq!((shared().await.len(), bob.s3("GET", (&ada.home, "done/a"), "").await.0), (0, 403));
+}
+
+#[actix_rt::test]
+async fn the_policy_simulator_knows_shares() {
+    let server = Server::new();
+    let (ada, _bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    ada.put(&["work/a", "diary"]).await;
+    ada.call("PUT", "shares", json!({ "key": "work/", "name": "bob", "access": "read" })).await;
+    for (key, decision) in [("work/a", "allowed"), ("diary", "implicitDeny")] {
+        let form = format!(
+            "Action=SimulatePrincipalPolicy&PolicySourceArn=arn:aws:iam::000000000000:user/bob\
+            &ActionNames.member.1=s3:GetObject&ResourceArns.member.1=arn:aws:s3:::{}/{key}",
+            ada.home
+        );
+        assert_eq!(field(&server.call("iam", &form).await, "EvalDecision"), decision);
+    }
 }
 
 #[actix_rt::test]
