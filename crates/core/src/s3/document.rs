@@ -8,6 +8,7 @@ use super::checksum::Checksum;
 use super::checksum::ChecksumAlgorithm;
 use super::error::Error;
 use super::error_code::ErrorCode;
+use super::outline;
 use super::ownership::ObjectOwnership;
 use super::public_access::PublicAccessBlock;
 use super::tagging::Tags;
@@ -109,9 +110,7 @@ fn deletion(root: &Element) -> Result<Delete, Malformed> {
 fn deleted_object(object: &Element) -> Result<DeletedObject, Malformed> {
     let key = object.text_of("Key").ok_or(Malformed)?.to_owned();
     let given = |name| object.text_of(name).map(|text| text.trim().to_owned());
-    // Some clients write an empty version id for "none". An empty ETag is a condition that no object meets.
-    let version = given("VersionId").filter(|version| !version.is_empty());
-    Ok(DeletedObject { key, version, etag: given("ETag") })
+    Ok(DeletedObject { key, version: given("VersionId"), etag: given("ETag") })
 }
 
 /// A CreateBucket request.
@@ -284,9 +283,10 @@ pub(super) fn grant(grant: &Element) -> Result<(RequestedGrantee, Permission), I
     Ok((named, permission.ok_or(InvalidAcl::Document)?))
 }
 
-/// Parses a document. Returns an error if its root has another name.
+/// Parses a document. Returns an error if its root has another name, or if it does not follow its outline.
 pub(super) fn root(document: &[u8], name: &str) -> Result<Element, Malformed> {
-    parse(document).and_then(|root| if root.name == name { Ok(root) } else { Err(Malformed) })
+    let root = parse(document)?;
+    if root.name == name { outline::check(&root).map(|()| root) } else { Err(Malformed) }
 }
 
 /// Checks the number of rules in a configuration before they are compared with each other. The parser of the

@@ -7,6 +7,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use zeroize::Zeroizing;
 
+use super::document::root;
 use super::xml::read::Element;
 use super::xml::read::Malformed;
 use super::xml::read::parse;
@@ -196,9 +197,9 @@ pub enum InvalidEncryption {
 impl BucketEncryption {
     /// Parses the document. As on AWS, it must have one rule.
     pub fn read(document: &[u8]) -> Result<Self, InvalidEncryption> {
-        let root = parse(document)?;
+        let root = root(document, "ServerSideEncryptionConfiguration")?;
         match root.children.as_slice() {
-            [rule] if root.name == "ServerSideEncryptionConfiguration" && rule.name == "Rule" => Ok(Self {
+            [rule] if rule.name == "Rule" => Ok(Self {
                 default: rule.child("ApplyServerSideEncryptionByDefault").map(managed).transpose()?,
                 bucket_key: rule.text_of("BucketKeyEnabled").map(boolean).transpose()?,
                 blocks_customer_keys: rule.child("BlockedEncryptionTypes").map(blocked).transpose()?,

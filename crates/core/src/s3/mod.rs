@@ -30,6 +30,7 @@ pub mod name;
 pub mod notification;
 pub mod object_lock;
 pub mod operation;
+mod outline;
 pub mod ownership;
 pub mod public_access;
 pub mod range;

@@ -369,3 +369,24 @@ async fn an_empty_etag_is_a_condition_that_fails() {
     }
     assert_eq!(server.send("GET", "/bkt/k", &[], b"").await.text(), "kept");
 }
+
+#[actix_rt::test]
+async fn a_version_id_that_would_be_dropped_destroys_nothing() {
+    let server = Server::with_bucket().await;
+    let delete = b"<Delete><Object><Key>k</Key><VersionId/></Object></Delete>";
+    assert!(server.send("POST", "/bkt?delete", &[], delete).await.text().contains("<Deleted>"));
+    let suspended = b"<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>";
+    server.send("PUT", "/bkt?versioning", &[], suspended).await;
+    server.send("PUT", "/bkt/k", &[], b"kept").await;
+    server.send("PUT", "/bkt/other", &[], b"x").await;
+    assert!(server.send("POST", "/bkt?delete", &[], delete).await.text().contains("NoSuchVersion"));
+    for (query, source) in
+        [("", ("x-amz-copy-source", "bkt/other")), ("&renameObject", ("x-amz-rename-source", "other"))]
+    {
+        assert_eq!(
+            server.send("PUT", &format!("/bkt/k?versionId=null{query}"), &[source], b"").await.status,
+            400
+        );
+    }
+    assert_eq!(server.send("GET", "/bkt/k", &[], b"").await.text(), "kept");
+}

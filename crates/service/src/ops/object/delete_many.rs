@@ -13,6 +13,7 @@ use crate::s3::name::BucketName;
 use crate::s3::name::InvalidKey;
 use crate::s3::name::ObjectKey;
 use crate::s3::operation::Operation;
+use crate::s3::versioning::Versioning;
 use crate::store::Bucket;
 use crate::store::DeleteOutcome;
 
@@ -40,13 +41,20 @@ pub struct DeleteResult {
 pub async fn run(
     call: &OperationContext<'_>,
     name: &BucketName,
-    delete: Delete,
+    mut delete: Delete,
     bypass_governance: bool,
 ) -> Result<Vec<DeleteResult>, Error> {
     if let Some(condition) = delete.unknown_condition {
         return Err(Error::not_implemented("Parameter", condition));
     }
     let bucket = call.bucket(name).await?;
+    // Clients of MinIO write an empty version id for "none". With suspended versioning, that could destroy another version than
+    // the one whose id was lost.
+    if bucket.record.versioning().map_err(crate::store::Error::from)? != Versioning::Suspended {
+        for object in &mut delete.objects {
+            object.version.take_if(|version| version.is_empty());
+        }
+    }
     let delete_next = |object: DeletedObject| async {
         let result = delete_one(call, &bucket, name, &object, bypass_governance).await;
         DeleteResult { object, result }

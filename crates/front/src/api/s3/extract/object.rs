@@ -26,15 +26,20 @@ use crate::s3::error_code::ErrorCode;
 use crate::s3::name::ObjectKey;
 use crate::s3::target::Target;
 
-/// Parses the input of PutObject.
-pub fn put(request: &Request<'_>, target: &Target) -> Result<put::Input, Error> {
+/// Returns the key that a request writes. A write cannot choose the version that it replaces.
+fn written_key(request: &Request<'_>, target: &Target) -> Result<ObjectKey, Error> {
     if let Some(version) = request.query.get("versionId") {
         let message = "This operation does not accept a version-id.";
         return Err(Error::invalid_argument("versionId", version, message));
     }
+    key_of(target)
+}
+
+/// Parses the input of PutObject.
+pub fn put(request: &Request<'_>, target: &Target) -> Result<put::Input, Error> {
     Ok(put::Input {
         bucket: bucket_of(target)?,
-        key: key_of(target)?,
+        key: written_key(request, target)?,
         attributes: new_attributes(request)?,
         conditions: conditions::write(request)?,
         // The body contains the algorithm if the client sends a checksum.
@@ -60,7 +65,7 @@ pub fn rename(request: &Request<'_>, target: &Target) -> Result<rename::Input, E
     Ok(rename::Input {
         bucket: bucket_of(target)?,
         from: ObjectKey::new(key).map_err(|_| invalid("The name of the source is missing or too long."))?,
-        to: key_of(target)?,
+        to: written_key(request, target)?,
         source_conditions: conditions::rename_source(request)?,
         conditions: conditions::write(request)?,
     })
@@ -154,10 +159,14 @@ pub fn delete(request: &Request<'_>, target: &Target) -> Result<delete::Input, E
 
 /// Parses the input of CopyObject.
 pub fn copy(request: &Request<'_>, target: &Target) -> Result<copy::Input, Error> {
+    let source = copy_source::source(request)?;
+    // MinIO's replication repeats the version of the source in the query.
+    let version = request.query.get("versionId").and_then(|version| version.parse().ok());
+    let repeats_source = version.is_some() && version == source.name.version;
     Ok(copy::Input {
-        source: copy_source::source(request)?,
+        source,
         bucket: bucket_of(target)?,
-        key: key_of(target)?,
+        key: if repeats_source { key_of(target)? } else { written_key(request, target)? },
         replace_metadata: is_replace_directive(
             request,
             "x-amz-metadata-directive",

@@ -1,0 +1,64 @@
+use crate::s3::document;
+use crate::s3::encryption::BucketEncryption;
+use crate::s3::lifecycle;
+use crate::s3::object_lock::ObjectLock;
+use crate::s3::object_lock::Retention;
+
+#[test]
+fn a_lifecycle_rule_never_loses_a_restriction() {
+    let is_accepted = |selection: &str, action: &str| {
+        let text = format!(
+            "<LifecycleConfiguration><Rule><Status>Enabled</Status>{selection}<NoncurrentVersionExpiration>\
+            <NoncurrentDays>1</NoncurrentDays>{action}</NoncurrentVersionExpiration></Rule></LifecycleConfiguration>"
+        );
+        lifecycle::read(text.as_bytes(), String::new).is_ok()
+    };
+    assert!(is_accepted("<Filter>\n<Prefix>tmp/</Prefix></Filter><Unknown/>", ""));
+    assert!(!is_accepted("<Filter/>", "<MaxNoncurrentVersions>3</MaxNoncurrentVersions>"));
+    for selection in [
+        "<Filter/><Filter><Prefix>tmp/</Prefix></Filter>",
+        "<Filter><And><Prefix/><Prefix>tmp/</Prefix></And></Filter>",
+        "<Filter>tmp/</Filter>",
+        "<Filter><Prefix><Value>tmp/</Value></Prefix></Filter>",
+        "<Filter><Tags><Key>a</Key><Value>b</Value></Tags></Filter>",
+        "<Prefix/><Tag><Key>a</Key><Value>b</Value></Tag>",
+    ] {
+        assert!(!is_accepted(selection, ""), "{selection}");
+    }
+}
+
+#[test]
+fn a_deletion_never_loses_its_version_or_condition() {
+    for (rest, is_accepted) in [
+        ("<Key>k</Key><StorageClass>STANDARD</StorageClass><Owner><ID>o</ID></Owner>", true),
+        ("<VersionID>v</VersionID>", false),
+        ("<Etag>e</Etag>", false),
+        ("<VersionId/><VersionId>v</VersionId>", false),
+        ("<Key>other</Key>", false),
+    ] {
+        let text = format!("<Delete><Object><Key>k</Key>{rest}</Object></Delete>");
+        assert_eq!(document::delete(text.as_bytes()).is_ok(), is_accepted, "{rest}");
+    }
+}
+
+#[test]
+fn a_misspelt_setting_turns_no_protection_off() {
+    let block = b"<PublicAccessBlockConfiguration><BlockPublicACLs>true</BlockPublicACLs></PublicAccessBlockConfiguration>";
+    assert!(document::public_access_block(block).is_err());
+    assert!(document::tagging(b"<Tagging><TagSet><Key>a</Key><Value>b</Value></TagSet></Tagging>").is_err());
+    let lock = b"<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Days>9</Days></ObjectLockConfiguration>";
+    assert!(ObjectLock::read(lock).is_err());
+    let encryption =
+        b"<ServerSideEncryptionConfiguration><Rule><SSEAlgorithm>AES256</SSEAlgorithm></Rule></ServerSideEncryptionConfiguration>";
+    assert!(BucketEncryption::read(encryption).is_err());
+}
+
+#[test]
+fn a_retention_has_one_mode() {
+    for (second, is_accepted) in [("GOVERNANCE", true), ("COMPLIANCE", false)] {
+        let text = format!(
+            "<Retention><Mode>GOVERNANCE</Mode><Mode>{second}</Mode><RetainUntilDate>2070-01-01T00:00:00Z</RetainUntilDate></Retention>"
+        );
+        assert_eq!(Retention::read(text.as_bytes()).is_ok(), is_accepted);
+    }
+}
