@@ -158,3 +158,17 @@ async fn an_allow_for_one_user_does_not_hold_for_others() {
         assert_eq!(server.as_user("ann", "GET", &path, &[]).await.status, status, "{name}");
     }
 }
+
+#[actix_rt::test]
+async fn a_policy_from_minio_does_not_hide_copied_tags_from_the_policy_of_a_bucket() {
+    let server = Server::with_bucket().await;
+    server.user_with("ann", json!([allow("s3:*", "*")])).await;
+    server.send("PUT", "/bkt/tagged", &[("x-amz-tagging", "a=b")], b"x").await;
+    for (denied, status) in [("b", 403), ("c", 200)] {
+        server
+            .deny("s3:PutObject", "bkt/*", json!({ "StringEquals": { "s3:RequestObjectTag/a": denied } }))
+            .await;
+        let copied = server.as_user("ann", "PUT", "/bkt/copy", &[("x-amz-copy-source", "bkt/tagged")]).await;
+        assert_eq!(copied.status, status);
+    }
+}

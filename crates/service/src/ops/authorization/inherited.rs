@@ -40,7 +40,7 @@ type Headers = Vec<(&'static str, String)>;
 /// The attributes that a new version takes from its source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::ops) enum Inheritance {
-    /// CopyObject.
+    /// CopyObject, which requires the action for its tags itself.
     Tags,
     /// A copy of the file layer: also storage class, encryption and redirect.
     Storage,
@@ -75,8 +75,10 @@ impl Authorizer<'_> {
         let access = self.service.access_control(&self.bucket(bucket).await?).await?;
         let headers = self.inherited_headers(&access, source, inheritance)?;
         let request = WithInherited { request: self.context.request, headers };
-        // Policies from MinIO see tags only in uploads.
-        let operation = Operation::PutObject.name();
+        // Policies from MinIO see the tags of an upload, and not those that CopyObject inherits.
+        let operation =
+            if inheritance == Inheritance::Tags { Operation::CopyObject } else { Operation::PutObject }
+                .name();
         let context = RequestContext { request: &request, operation, ..*self.context };
         let authorizer = Authorizer { context: &context, ..*self };
         let change = RequestedChange { tags: &source.body.tags, is_new: true, of_body: &[] };
@@ -102,8 +104,9 @@ impl Authorizer<'_> {
         records::Object { head, body }: &records::Object,
         inheritance: Inheritance,
     ) -> Result<Headers, Error> {
-        let mut headers = vec![("x-amz-tagging", tagging_header(&body.tags))];
+        let mut headers = Headers::new();
         if inheritance != Inheritance::Tags {
+            headers.push(("x-amz-tagging", tagging_header(&body.tags)));
             headers.push(("x-amz-storage-class", head.storage_class.clone()));
             headers.extend(
                 body.headers.website_redirect.clone().map(|to| ("x-amz-website-redirect-location", to)),

@@ -186,9 +186,7 @@ pub(super) async fn authorize_tags(
     input: &Input,
     source: &records::Object,
 ) -> Result<(), Error> {
-    // MinIO decides by the request alone.
-    if !input.replace_tags && input.attributes.tags != source.body.tags && !call.follows_minio(&input.bucket)
-    {
+    if !input.replace_tags && input.attributes.tags != source.body.tags {
         call.require_inherited(&input.bucket, &input.key, source, Inheritance::Tags).await?;
     }
     let Some((read, set)) = input.plan(source).tag_operations() else { return Ok(()) };
