@@ -142,6 +142,26 @@ impl FileTasks<'_> {
         Ok((files, next))
     }
 
+    /// Returns an error if the content of a file of the task is known to be lost.
+    pub async fn verify_sources(self, task: &FileTask) -> Result<(), Error> {
+        for item in &task.items {
+            let mut after = None::<String>;
+            loop {
+                let (files, next) = self.files(task, &item.from, after.as_deref()).await?;
+                for (_, file) in files {
+                    for blob in self.store.objects().referenced_blobs(&file.record).await? {
+                        self.store.maintenance().verify_if_suspect(blob).await?;
+                    }
+                }
+                after = next;
+                if after.is_none() {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Counts the files as failures that a restore leaves in the trash, because other files have their keys now.
     pub async fn report_taken_keys(self, task: &mut FileTask) -> Result<(), Error> {
         for item in &task.items {

@@ -1,6 +1,7 @@
 //! An object that cannot be read gets an error status at every entrance, and not the beginning of a reply.
 #![allow(clippy::disallowed_methods, reason = "damage from outside")]
 
+use actix_web::test::TestRequest;
 use serde_json::json;
 
 use super::Server;
@@ -94,4 +95,22 @@ async fn a_part_that_is_known_to_be_lost_replaces_no_object() {
     put_part().await;
     assert_eq!(server.send("POST", &upload, &[], parts.as_bytes()).await.status, 200);
     assert!(server.send("GET", "/bkt/k", &[], b"").await.body == content);
+}
+
+#[actix_rt::test]
+async fn a_folder_with_a_lost_file_replaces_no_folder() {
+    let server = Server::with_bucket().await;
+    server.send("PUT", "/bkt/good/k", &[], b"sound").await;
+    server.send("PUT", "/bkt/bad/k", &[], &body(1, LARGE)).await;
+    std::fs::write(&server.fixture.files()[0].1, "damaged").unwrap();
+    assert_eq!(server.send("GET", "/bkt/bad/k", &[], b"").await.status, 500);
+    let (user, _) = server.user("ann", "s3:*").await;
+    let credentials = format!("{}:{}", user.access_key, user.secret.expose());
+    for method in ["COPY", "MOVE"] {
+        let request = TestRequest::with_uri("/dav/bkt/bad/").method(method.parse().unwrap());
+        let request =
+            request.append_header(("destination", "/dav/bkt/good/")).append_header(("overwrite", "T"));
+        assert_eq!(server.on_drive(request, &credentials).await.status, 500, "{method}");
+        assert_eq!(server.send("GET", "/bkt/good/k", &[], b"").await.text(), "sound");
+    }
 }

@@ -21,8 +21,12 @@ const PASSWORD: &str = "First-pass1";
 impl Server {
     /// Sends a GET from the address 192.0.2.`host`. `credentials` is `NAME:PASSWORD`.
     async fn get_from_drive(&self, host: u8, credentials: &str, path: &str) -> Response {
-        let (head, body) = TestRequest::with_uri(&format!("/dav/{}", path.replace(' ', "%20")))
-            .peer_addr(SocketAddr::from(([192, 0, 2, host], 4000)))
+        let request = TestRequest::with_uri(&format!("/dav/{}", path.replace(' ', "%20")));
+        self.on_drive(request.peer_addr(SocketAddr::from(([192, 0, 2, host], 4000))), credentials).await
+    }
+
+    pub(super) async fn on_drive(&self, request: TestRequest, credentials: &str) -> Response {
+        let (head, body) = request
             .append_header(("authorization", format!("Basic {}", BASE64.encode(credentials))))
             .to_http_parts();
         let pipeline = Arc::clone(&self.pipeline);

@@ -86,14 +86,21 @@ impl BlobMaintenance<'_> {
             _ => PartBody::Empty,
         };
         for body in pending.parts.iter().map(|part| part.body).chain([whole]) {
-            if let PartBody::Blob(blob) = body
-                && self.may_be_lost(blob).await?
-                && let Err(error) = Box::pin(read_whole(self.store, blob, &Unthrottled)).await
-                // Otherwise its owner has changed, and the commit has a conflict.
-                && self.is_referenced(blob).await?
-            {
-                return Err(error);
+            if let PartBody::Blob(blob) = body {
+                self.verify_if_suspect(blob).await?;
             }
+        }
+        Ok(())
+    }
+
+    /// The same for one blob.
+    pub(in crate::store) async fn verify_if_suspect(self, blob: BlobId) -> Result<(), Error> {
+        if self.may_be_lost(blob).await?
+            && let Err(error) = Box::pin(read_whole(self.store, blob, &Unthrottled)).await
+            // Otherwise its owner has changed, and the commit has a conflict.
+            && self.is_referenced(blob).await?
+        {
+            return Err(error);
         }
         Ok(())
     }

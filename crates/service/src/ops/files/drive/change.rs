@@ -193,6 +193,9 @@ impl Drive<'_> {
                 "A condition on the ETag of the destination works only for a move within one place.",
             ));
         }
+        if let Some(task) = task.as_ref().filter(|_| to.occupant.is_some()) {
+            self.files.store().file_tasks().verify_sources(task).await?;
+        }
         if let Some(deletion) = deletion {
             self.finish(deletion).await?;
             self.end_locks(&to.bucket, to.path).await?;
@@ -279,7 +282,7 @@ impl Drive<'_> {
         // The client gets the report now. If it cannot be deleted, the console shows it too.
         let _ = self.files.dismiss(&report.id).await;
         Err(conflict(format!(
-            "{} files were left alone, because they have changed meanwhile or do not fit. One is {first:?}.",
+            "{} files were left alone, because they have changed meanwhile, are damaged or do not fit. One is {first:?}.",
             report.failed
         )))
     }
