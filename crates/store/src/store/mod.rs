@@ -60,6 +60,7 @@ mod totals;
 pub(crate) mod transfer;
 pub mod trash;
 mod unbound_grants;
+mod upload_parts;
 mod uploads;
 mod usage_history;
 mod volumes;

@@ -281,7 +281,7 @@ impl UploadTable<'_> {
         plan: impl Fn(&Upload, &[Part]) -> Result<Completion, R>,
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<CompleteOutcome, UpdateError<R>> {
-        self.complete_upload(bucket, upload, &cause.internal(), None, plan, check).await
+        self.complete_upload(bucket, upload, &cause.internal(), plan, check).await
     }
 }
 

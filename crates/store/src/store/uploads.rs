@@ -29,10 +29,11 @@ use super::commit::bucket_transaction;
 use super::objects::object::CommittedObject;
 use super::objects::object::NewObject;
 use super::objects::object::PendingObject;
+use super::upload_parts::composite_of;
+use super::upload_parts::split_details;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::base::UploadId;
-use crate::meta::Coverage;
 use crate::meta::Expect;
 use crate::meta::RowKey;
 use crate::meta::Stored;
@@ -305,81 +306,19 @@ impl<'a> UploadTable<'a> {
         }
     }
 
-    /// Returns the size of a part, or `None` if it does not exist.
-    #[doc(hidden)]
-    pub async fn part_size(self, bucket: BucketId, id: &UploadId, number: u16) -> Result<Option<u64>, Error> {
-        Ok(self
-            .store
-            .metadata
-            .get_in::<Part>(Some(bucket), &keys::part(id, number))
-            .await?
-            .map(|part| part.record.size))
-    }
-
-    /// Lists the parts with numbers above `after`, in order. The boolean is `true` if there are more.
-    pub async fn parts(self, id: &UploadId, after: u16, limit: usize) -> Result<(Vec<Part>, bool), Error> {
-        self.parts_in(None, id, after, limit).await
-    }
-
-    /// The same. With the bucket of the upload, only its database is asked.
-    #[doc(hidden)]
-    pub async fn parts_in(
-        self,
-        bucket: Option<BucketId>,
-        id: &UploadId,
-        after: u16,
-        limit: usize,
-    ) -> Result<(Vec<Part>, bool), Error> {
-        let rows = self.part_rows(bucket, id, after, limit + 1).await?;
-        let more = rows.len() > limit;
-        Ok((rows.into_iter().take(limit).map(|(_, row)| row.record).collect(), more))
-    }
-
-    /// Lists all parts of an upload with the checksums that their client has sent.
-    #[doc(hidden)]
-    pub async fn detailed_parts(self, bucket: BucketId, id: &UploadId) -> Result<Vec<DetailedPart>, Error> {
-        let rows = self
-            .store
-            .metadata
-            .scan_in::<DetailedPart>(Coverage::Bucket(bucket), keys::parts(id), None, PARTS_MAX)
-            .await?;
-        Ok(rows.into_iter().map(|(_, row)| row.record).collect())
-    }
-
-    pub(super) async fn part_rows(
-        self,
-        bucket: Option<BucketId>,
-        id: &UploadId,
-        after: u16,
-        limit: usize,
-    ) -> Result<Vec<(RowKey, Stored<Part>)>, Error> {
-        let after = (after > 0).then(|| keys::part(id, after));
-        self.store
-            .metadata
-            .scan_in::<Part>(
-                bucket.map_or(Coverage::Complete, Coverage::Bucket),
-                keys::parts(id),
-                after,
-                limit,
-            )
-            .await
-    }
-
     /// Lists a page of the open uploads.
     pub async fn list(self, bucket: BucketId, query: UploadQuery) -> Result<UploadPage, Error> {
         self.store.metadata.list_uploads(bucket, query).await
     }
 
     /// Creates an object from an upload. `plan` gets the upload with all its parts and chooses those of the
-    /// object. `check` gets the current object, as in [`super::ObjectIndex::put_object`]. `composite` is kept
-    /// for a repetition: a verified checksum of the request that the object does not get.
+    /// object. `check` gets the current object, as in [`super::ObjectIndex::put_object`].
     #[doc(hidden)]
     pub async fn complete_upload<R>(
         self,
         bucket: &Bucket,
         (key, id): (&ObjectKey, &UploadId),
         cause: &ChangeOrigin,
-        composite: Option<&Checksum>,
         plan: impl Fn(&Upload, &[Part]) -> Result<Completion, R>,
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<CompleteOutcome, UpdateError<R>> {
@@ -389,7 +328,7 @@ impl<'a> UploadTable<'a> {
                 return self.earlier_completion(bucket_id, key, id).await;
             };
             let (upload, headers) = (Stored { revision, record: record.upload }, record.headers);
-            let rows = self.part_rows(Some(bucket_id), id, 0, PARTS_MAX).await?;
+            let (rows, sent) = split_details(self.detailed_part_rows(bucket_id, id).await?);
             let parts: Vec<Part> = rows.iter().map(|(_, row)| row.record.clone()).collect();
             let completion = plan(&upload.record, &parts).map_err(UpdateError::Refused)?;
             let mut pending = self.pending_object(&upload.record, completion);
@@ -405,13 +344,14 @@ impl<'a> UploadTable<'a> {
             *was_charged = self.store.charges().discharge_upload(change.rows(), bucket_id, id).await?;
             change.write(&mut pending, Provenance::Dated, &check).await?;
             let committed = CommittedObject::of(change.key, &pending.object);
+            let composite = composite_of(&sent, &pending.parts);
             self.end_upload(
                 change.rows(),
                 bucket_id,
                 &upload,
                 completed_outcome(&committed),
                 headers,
-                composite.cloned(),
+                composite,
             );
             Ok(CompleteOutcome::Done(committed))
         };

@@ -164,6 +164,12 @@ async fn an_upload_without_an_algorithm_verifies_a_composite_checksum() {
         let done = complete(&format!("{}-1", sum(crc, of(crc, b"hello").value()))).await;
         assert_eq!(done.element("ChecksumCRC64NVME"), sum(ChecksumAlgorithm::Crc64Nvme, b"hello"));
     }
+    // Only the repetition has the checksum.
+    let (upload, parts) = server.upload_of_one_part(&[], &[(crc.header(), &sum(crc, b"x"))]).await;
+    let composite = format!("{}-1", sum(crc, of(crc, b"x").value()));
+    for headers in [&[][..], &[(crc.header(), composite.as_str())]] {
+        assert_eq!(server.send("POST", &upload, headers, parts.as_bytes()).await.status, 200);
+    }
 }
 
 #[actix_rt::test]

@@ -89,7 +89,6 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     }
     check_order(&input.parts)?;
     let sent = SentChecksums::read(call, input, bucket.record.id, &id).await?;
-    let composite = sent.verified_composite(input);
     let input = &*sent.without_disregarded(input);
     let plan = |upload: &Upload, parts: &[Part]| {
         refuse_blocked(&bucket, upload.encryption.as_deref())?;
@@ -106,15 +105,13 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     };
     let upload = (&target.key, &id);
     let (uploads, cause) = (call.store().uploads(), call.cause());
-    let mut result =
-        uploads.complete_upload(&bucket, upload, &cause, composite.as_ref(), plan, check_current).await;
+    let mut result = uploads.complete_upload(&bucket, upload, &cause, plan, check_current).await;
     // Another completion may have ended the upload after this one read it, and taken its parts or created the object that the
     // conditions exclude. Then both get the same reply.
     if matches!(result, Err(UpdateError::Refused(_) | UpdateError::OverQuota))
         && uploads.get(bucket.record.id, &target.key, &id).await?.is_none()
     {
-        result =
-            uploads.complete_upload(&bucket, upload, &cause, composite.as_ref(), plan, check_current).await;
+        result = uploads.complete_upload(&bucket, upload, &cause, plan, check_current).await;
     }
     let (done, is_repeated) = match result? {
         CompleteOutcome::Done(done) => (done, false),
@@ -161,7 +158,7 @@ fn conflict(key: &ObjectKey) -> Error {
 }
 
 /// Checks that a completion of an upload that has ended describes the object that was created from it. `composite` is the
-/// checksum of the first completion, if the object has not got it.
+/// composite of the checksums that were sent with its parts, if the object has not got it.
 fn check_repetition(input: &Input, done: &CommittedObject, composite: Option<Checksum>) -> Result<(), Error> {
     let digests: Vec<_> =
         listed_parts(input).map_while(|part| Some(part.etag.parse::<ETag>().ok()?.md5())).collect();

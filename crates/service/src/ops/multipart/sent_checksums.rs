@@ -52,7 +52,7 @@ impl SentChecksums {
 
     /// Returns the completion without a correct composite checksum, and without its type if parts were sent with SHA digests. The object keeps neither.
     pub(super) fn without_disregarded<'a>(&self, input: &'a Input) -> Cow<'a, Input> {
-        if self.verified_composite(input).is_some() {
+        if self.matches_composite(input) == Some(true) {
             return Cow::Owned(Input { checksum: None, checksum_type: None, ..input.clone() });
         }
         match self.0.values().any(is_digest) {
@@ -61,8 +61,8 @@ impl SentChecksums {
         }
     }
 
-    /// Returns the composite checksum of a completion, if it is that of the parts.
-    pub(super) fn verified_composite(&self, input: &Input) -> Option<Checksum> {
+    /// Compares the composite checksum of a completion with that of its parts, if both are known.
+    fn matches_composite(&self, input: &Input) -> Option<bool> {
         let (algorithm, digest) = composite_checksum(input)?;
         // A composite checksum does not depend on the sizes.
         let sent = listed_parts(input).map(|part| {
@@ -70,7 +70,7 @@ impl SentChecksums {
         });
         let computed =
             ObjectChecksum::of_parts(algorithm, ChecksumType::Composite, &sent.collect::<Option<Vec<_>>>()?)?;
-        (computed.checksum.to_base64() == digest).then_some(computed.checksum)
+        Some(computed.checksum.to_base64() == digest)
     }
 
     /// Compares the checksums that a completion lists with the sent ones. Returns the parts, with their sent checksums if the

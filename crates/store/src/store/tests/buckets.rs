@@ -58,7 +58,7 @@ async fn writes_to_a_deleted_bucket_are_refused() {
     let completed = fixture
         .store
         .uploads()
-        .complete_upload(&old, (&name("up"), &id), &ChangeOrigin::Server, None, everything, always)
+        .complete_upload(&old, (&name("up"), &id), &ChangeOrigin::Server, everything, always)
         .await;
     assert!(matches!(completed, Err(UpdateError::NoSuchBucket)));
     assert_eq!(fixture.usage(&old).await, (0, 0));

@@ -96,7 +96,7 @@ async fn change_everything(fixture: &Fixture, bucket: &Bucket) {
     let completed = asked(Operation::CompleteMultipartUpload);
     store
         .uploads()
-        .complete_upload(bucket, (&name("in/d.txt"), &id), &completed, None, everything, always)
+        .complete_upload(bucket, (&name("in/d.txt"), &id), &completed, everything, always)
         .await
         .unwrap();
     store
