@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::path::PathBuf;
+use std::sync::LazyLock;
 use std::time::SystemTime;
 
 use rcgen::BasicConstraints;
@@ -70,7 +71,9 @@ pub fn self_signed(name: &str, days: i32) -> Pair {
 }
 
 fn valid_for(name: &str, days: i32) -> CertificateParams {
-    let now = time::OffsetDateTime::from(SystemTime::now());
+    // Dates of certificates have whole seconds. With one time of issue, they differ by exactly their days.
+    static ISSUED: LazyLock<SystemTime> = LazyLock::new(SystemTime::now);
+    let now = time::OffsetDateTime::from(*ISSUED);
     let mut params = CertificateParams::new([name.to_owned()]).unwrap();
     params.distinguished_name.push(DnType::CommonName, name);
     params.not_before = now - time::Duration::days(100);
