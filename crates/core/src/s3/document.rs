@@ -16,6 +16,7 @@ use super::versioning::Versioning;
 use super::xml::read::Element;
 use super::xml::read::Malformed;
 use super::xml::read::parse;
+use super::xml::read::parse_request;
 
 /// A part in a CompleteMultipartUpload request.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -285,7 +286,7 @@ pub(super) fn grant(grant: &Element) -> Result<(RequestedGrantee, Permission), I
 
 /// Parses a document. Returns an error if its root has another name, or if it does not follow its outline.
 pub(super) fn root(document: &[u8], name: &str) -> Result<Element, Malformed> {
-    let root = parse(document)?;
+    let root = parse_request(document)?;
     if root.name == name { outline::check(&root).map(|()| root) } else { Err(Malformed) }
 }
 

@@ -10,7 +10,6 @@ use zeroize::Zeroizing;
 use super::document::root;
 use super::xml::read::Element;
 use super::xml::read::Malformed;
-use super::xml::read::parse;
 use super::xml::write::Writer;
 use crate::base::Md5Digest;
 
@@ -232,8 +231,8 @@ impl BucketEncryption {
 /// Parses `ObjectEncryption` (<https://docs.aws.amazon.com/AmazonS3/latest/API/API_ObjectEncryption.html>).
 /// Returns the id of the new key for SSE-KMS, and whether it is an S3 Bucket Key.
 pub fn object_encryption(document: &[u8]) -> Result<(String, bool), Malformed> {
-    let root = parse(document)?;
-    let kms = root.child("SSE-KMS").filter(|_| root.name == "ObjectEncryption").ok_or(Malformed)?;
+    let root = root(document, "ObjectEncryption")?;
+    let kms = root.child("SSE-KMS").ok_or(Malformed)?;
     let key = kms.text_of("KMSKeyArn").map(str::trim).filter(|key| !key.is_empty()).ok_or(Malformed)?;
     let bucket_key = kms.text_of("BucketKeyEnabled").map(boolean).transpose()?;
     Ok((key.to_owned(), bucket_key.unwrap_or(false)))

@@ -1,4 +1,4 @@
-//! The elements of the documents that decide what is deleted or protected.
+//! The elements of the documents that decide what is deleted, protected or sent elsewhere.
 //!
 //! A parser looks elements up by name. It would miss a misspelt, misplaced or repeated one, and so apply a rule without its
 //! restriction. Such a document is refused before its parser reads it.
@@ -54,7 +54,44 @@ const ENCRYPTION: Outline = &[
     ("BlockedEncryptionTypes", ANY),
 ];
 
-const OUTLINES: [Outline; 8] = [
+const REPLICATION: Outline = &[
+    ("ReplicationConfiguration", "Role Rule*"),
+    (
+        "Rule",
+        "ID Priority Status Prefix Filter Destination SourceSelectionCriteria DeleteMarkerReplication DeleteReplication \
+        ExistingObjectReplication",
+    ),
+    ("Filter", "And Not Prefix Tag"),
+    ("And", "Not Prefix Tag*"),
+    ("Not", "Or Prefix Tag"),
+    ("Or", "Prefix* Tag*"),
+    TAG,
+    ("Destination", ANY),
+    ("SourceSelectionCriteria", "SseKmsEncryptedObjects ReplicaModifications"),
+    ("SseKmsEncryptedObjects", "Status"),
+    ("ReplicaModifications", "Status"),
+    ("DeleteMarkerReplication", "Status"),
+    ("DeleteReplication", "Status"),
+    ("ExistingObjectReplication", "Status"),
+];
+
+const NOTIFICATION: Outline = &[
+    (
+        "NotificationConfiguration",
+        "TopicConfiguration* QueueConfiguration* CloudFunctionConfiguration* EventBridgeConfiguration",
+    ),
+    ("TopicConfiguration", "Id Topic Event* Filter"),
+    ("QueueConfiguration", "Id Queue Event* Filter"),
+    ("CloudFunctionConfiguration", "Id CloudFunction InvocationRole Event* Filter"),
+    ("EventBridgeConfiguration", ANY),
+    ("Filter", "S3Key"),
+    ("S3Key", "FilterRule*"),
+    ("FilterRule", "Name Value"),
+];
+
+const OUTLINES: [Outline; 10] = [
+    REPLICATION,
+    NOTIFICATION,
     LIFECYCLE,
     DELETE,
     ENCRYPTION,

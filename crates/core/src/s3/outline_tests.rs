@@ -1,8 +1,10 @@
 use crate::s3::document;
 use crate::s3::encryption::BucketEncryption;
 use crate::s3::lifecycle;
+use crate::s3::notification;
 use crate::s3::object_lock::ObjectLock;
 use crate::s3::object_lock::Retention;
+use crate::s3::replication;
 
 #[test]
 fn a_lifecycle_rule_never_loses_a_restriction() {
@@ -19,6 +21,7 @@ fn a_lifecycle_rule_never_loses_a_restriction() {
         "<Filter/><Filter><Prefix>tmp/</Prefix></Filter>",
         "<Filter><And><Prefix/><Prefix>tmp/</Prefix></And></Filter>",
         "<Filter>tmp/</Filter>",
+        "<Filter Prefix='tmp/'/>",
         "<Filter><Prefix><Value>tmp/</Value></Prefix></Filter>",
         "<Filter><Tags><Key>a</Key><Value>b</Value></Tags></Filter>",
         "<Prefix/><Tag><Key>a</Key><Value>b</Value></Tag>",
@@ -60,5 +63,35 @@ fn a_retention_has_one_mode() {
             "<Retention><Mode>GOVERNANCE</Mode><Mode>{second}</Mode><RetainUntilDate>2070-01-01T00:00:00Z</RetainUntilDate></Retention>"
         );
         assert_eq!(Retention::read(text.as_bytes()).is_ok(), is_accepted);
+    }
+}
+
+#[test]
+fn a_replication_rule_never_loses_a_restriction() {
+    for (selection, is_accepted) in [
+        ("<Prefix/><Filter><Prefix>a</Prefix><And/><Tag/></Filter>", true),
+        ("<Prefix>a</Prefix><Filter/>", false),
+        ("<Filter>a</Filter>", false),
+        ("<Filter/><Filter><Prefix>a</Prefix></Filter>", false),
+        ("<Prefix/><Tag><Key>a</Key><Value>b</Value></Tag>", false),
+    ] {
+        let text = format!(
+            "<ReplicationConfiguration><Rule><Status>Enabled</Status><Priority>1</Priority>{selection}\
+            <DeleteMarkerReplication><Status>Disabled</Status></DeleteMarkerReplication>\
+            <Destination><Bucket>arn:aws:s3:::b</Bucket></Destination></Rule></ReplicationConfiguration>"
+        );
+        assert_eq!(replication::read(text.as_bytes()).is_ok(), is_accepted, "{selection}");
+    }
+}
+
+#[test]
+fn a_notification_never_loses_its_filter() {
+    for (name, is_accepted) in [("S3Key", true), ("Key", false)] {
+        let text = format!(
+            "<NotificationConfiguration><QueueConfiguration><Queue>arn:aws:sqs:::q</Queue><Event>s3:ObjectCreated:*</Event>\
+            <Filter><{name}><FilterRule><Name>prefix</Name><Value>a</Value></FilterRule></{name}></Filter>\
+            </QueueConfiguration></NotificationConfiguration>"
+        );
+        assert_eq!(notification::read(text.as_bytes()).is_ok(), is_accepted, "{name}");
     }
 }

@@ -110,7 +110,15 @@ type Read<T> = Result<T, InvalidReplication>;
 /// Parses `ReplicationConfiguration`
 /// (<https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketReplication.html>).
 pub fn read(document: &[u8]) -> Read<Replication> {
-    of(root(document, "ReplicationConfiguration")?)
+    let replication = of(root(document, "ReplicationConfiguration")?)?;
+    // Beside a filter, a prefix has no effect. Stored configurations can have both.
+    let drops_prefix = |(element, rule): (&Element, &ReplicationRule)| {
+        element.text_of("Prefix").is_some_and(|prefix| !rule.prefix.starts_with(prefix))
+    };
+    if replication.document.all("Rule").zip(&replication.rules).any(drops_prefix) {
+        return Err(InvalidReplication::Request("A rule with Filter must have its Prefix in the Filter"));
+    }
+    Ok(replication)
 }
 
 /// Returns the configuration in a document.

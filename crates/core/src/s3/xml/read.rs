@@ -1,12 +1,13 @@
 //! Parses the XML documents of requests into a tree of elements.
 //!
 //! Clients are not trusted, so documents must not have a document type, which excludes custom entities, and
-//! their depth and number of elements are limited. As on AWS, namespaces, attributes, comments, byte order
-//! marks and line ends are ignored.
+//! their depth and number of elements are limited. As on AWS, namespaces, comments, byte order marks and line
+//! ends are ignored. The tree has no attributes.
 
 use std::str::FromStr;
 
 use quick_xml::Reader;
+use quick_xml::events::BytesStart;
 use quick_xml::events::Event;
 
 use crate::base::decode_text;
@@ -16,6 +17,10 @@ const DEPTH_MAX: usize = 16;
 /// Maximum number of elements. A DeleteObjects request with 1,000 keys and a CompleteMultipartUpload request
 /// with 10,000 parts have fewer.
 const ELEMENTS_MAX: usize = 120_000;
+
+/// Attributes with which serializers describe the notation of an element. They carry no setting.
+const NOTATION: [&str; 8] =
+    ["class", "encoding", "lang", "nil", "noNamespaceSchemaLocation", "schemaLocation", "space", "type"];
 
 /// The document is not well-formed, exceeds a limit, or does not match its schema.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -57,6 +62,26 @@ impl Element {
 
 /// Parses a document and returns its root element.
 pub fn parse(document: &[u8]) -> Result<Element, Malformed> {
+    parse_refusing(document, |_| false)
+}
+
+/// Like [`parse`], but refuses a setting that is written as an attribute. `<Filter Prefix="a"/>` would be an empty filter.
+pub(in crate::s3) fn parse_request(document: &[u8]) -> Result<Element, Malformed> {
+    parse_refusing(document, has_setting_in_attribute)
+}
+
+fn has_setting_in_attribute(tag: &BytesStart<'_>) -> bool {
+    tag.attributes().with_checks(false).any(|attribute| {
+        let Ok(attribute) = attribute else { return true };
+        let name = attribute.key.local_name().into_inner();
+        // Go's encoder writes `_xmlns:xsi`.
+        let is_namespace = attribute.key.0.trim_start_matches('_').starts_with("xmlns");
+        let is_xml_version = name == "version" && attribute.value == "1.0";
+        !(is_namespace || is_xml_version || NOTATION.iter().any(|known| known.eq_ignore_ascii_case(name)))
+    })
+}
+
+fn parse_refusing(document: &[u8], is_refused: fn(&BytesStart<'_>) -> bool) -> Result<Element, Malformed> {
     let text = decode_text(document).ok_or(Malformed)?;
     let mut reader = Reader::from_str(&text);
     let mut open: Vec<Element> = Vec::new();
@@ -64,6 +89,7 @@ pub fn parse(document: &[u8]) -> Result<Element, Malformed> {
     let mut elements = 0;
     loop {
         match reader.read_event().map_err(|_| Malformed)? {
+            Event::Start(tag) | Event::Empty(tag) if is_refused(&tag) => return Err(Malformed),
             Event::Start(start) => {
                 elements += 1;
                 if open.len() >= DEPTH_MAX || elements > ELEMENTS_MAX || root.is_some() {

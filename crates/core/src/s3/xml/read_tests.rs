@@ -37,3 +37,19 @@ fn other_documents_are_malformed() {
     }
     assert_eq!(parse(b"<a>\xff</a>"), Err(Malformed));
 }
+
+#[test]
+fn a_request_has_only_attributes_that_describe_its_notation() {
+    for (attributes, is_accepted) in [
+        ("xmlns='x' xmlns:xsi='y' xsi:type='Group' xml:space='preserve'", true),
+        ("xmlns:_xmlns='xmlns' _xmlns:xsi='y' class='java.util.LinkedList' version='1.0'", true),
+        ("Prefix='a'", false),
+        ("xmlns:s3='x' s3:prefix='a'", false),
+        ("version='null'", false),
+        ("Prefix=a", false),
+    ] {
+        for text in [format!("<D {attributes}></D>"), format!("<D><F {attributes}/></D>")] {
+            assert_eq!(parse_request(text.as_bytes()).is_ok(), is_accepted, "{text}");
+        }
+    }
+}
