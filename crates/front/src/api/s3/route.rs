@@ -171,7 +171,45 @@ pub fn route(line: &RequestLine<'_>, query: &Query<'_>, domains: &[String]) -> R
         (Some(_), None) => bucket_operation(line.method, query)?,
         (Some(_), Some(_)) => object_operation(line, query)?,
     };
+    refuse_misspelt_parameter(operation, query)?;
     Ok(Route { operation, target })
+}
+
+/// Refuses another spelling of a parameter that would have narrowed a deletion or a write. As an unknown parameter,
+/// `versionid` would delete the current object, and `partnumber` would replace the object with one part.
+fn refuse_misspelt_parameter(operation: Operation, query: &Query<'_>) -> Result<(), Error> {
+    use Operation as O;
+    let (parameters, table): (&[&str], &[SubResource]) = match operation {
+        O::DeleteBucket => (&[], BUCKET_SUB_RESOURCES),
+        O::DeleteObject => (&["versionId", "partNumber"], OBJECT_SUB_RESOURCES),
+        O::PutObject | O::CopyObject => (&["partNumber"], &[]),
+        O::DeleteObjectTagging
+        | O::PutObjectTagging
+        | O::PutObjectAcl
+        | O::PutObjectRetention
+        | O::PutObjectLegalHold
+        | O::UpdateObjectEncryption
+        | O::RestoreObject => (&["versionId"], &[]),
+        _ => return Ok(()),
+    };
+    for (name, value) in query.parameters() {
+        let mut known = parameters.iter().copied().chain(table.iter().map(|row| row.name));
+        if let Some(meant) =
+            known.find(|known| letters(known).eq(letters(name)) && query.peek(known).is_none())
+        {
+            return Err(Error::invalid_argument(
+                meant,
+                value,
+                format!("The parameter {name} must be spelt {meant}."),
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Iterates over the letters of a name in lower case.
+fn letters(name: &str) -> impl Iterator<Item = u8> {
+    name.bytes().filter(u8::is_ascii_alphabetic).map(|letter| letter.to_ascii_lowercase())
 }
 
 /// Returns 501 for a sub-resource that is in neither table. AWS adds new ones, and without this check `PUT /bucket?new`

@@ -41,8 +41,15 @@ async fn a_header_that_the_operation_would_drop_is_refused() {
         ("PUT", "/bkt/k", &[("x-amz-copy-source", "bkt/other"), ("x-amz-write-offset-bytes", "5")], 400),
         ("POST", "/bkt/k?uploads", &[("x-amz-write-offset-bytes", "5")], 400),
         ("DELETE", "/bkt/k?partNumber=1", &[], 400),
+        ("DELETE", "/bkt/k", &[("x-amz-version-id", "1")], 400),
+        ("DELETE", "/bkt/k?versionid=1", &[], 400),
+        ("DELETE", "/bkt/k?tagging&version-id=1", &[], 400),
+        ("DELETE", "/bkt/k?UploadId=1", &[], 400),
+        ("DELETE", "/bkt?Policy=1", &[], 400),
+        ("PUT", "/bkt/k?upload_id=1&part_number=1", &[], 400),
+        ("PUT", "/bkt/other?upload_id=1", &[], 200),
     ] {
-        assert_eq!(server.send(method, uri, headers, b"").await.status, status, "{headers:?}");
+        assert_eq!(server.send(method, uri, headers, b"").await.status, status, "{uri} {headers:?}");
     }
     let kept = server.send("GET", "/bkt/k", &[], b"").await;
     assert_eq!((kept.text(), kept.header("x-amz-tagging-count")), ("first", Some("1")));

@@ -48,7 +48,7 @@ pub async fn run(
         return Err(Error::not_implemented("Parameter", condition));
     }
     let bucket = call.bucket(name).await?;
-    // Clients of MinIO write an empty version id for "none". With suspended versioning, that could destroy another version than
+    // An empty version id means "none". With suspended versioning, that could destroy another version than
     // the one whose id was lost.
     if bucket.record.versioning().map_err(crate::store::Error::from)? != Versioning::Suspended {
         for object in &mut delete.objects {

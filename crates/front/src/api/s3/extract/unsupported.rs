@@ -66,6 +66,11 @@ fn refuse_misplaced(request: &Request<'_>, operation: Operation, name: &str) -> 
             );
             return Err(Error::with(ErrorCode::InvalidRequest, message));
         }
+        "x-amz-version-id" if request.method == "DELETE" && request.query.peek("versionId").is_none() => {
+            let message =
+                "x-amz-version-id is a header of replies. Name a version with the query parameter versionId.";
+            return Err(Error::with(ErrorCode::InvalidRequest, message));
+        }
         "x-amz-rename-source" => (&[O::RenameObject], "A rename needs the query parameter renameObject."),
         "x-amz-write-offset-bytes" => (&[O::PutObject], "Only PutObject appends to an object."),
         "x-amz-copy-source-range" => (&[O::UploadPartCopy], "Only UploadPartCopy copies a range."),
