@@ -1,6 +1,7 @@
 //! Conditions of a statement. A key without a value never matches, so a negated operator is true for it.
 
 pub(super) mod date;
+mod grantees;
 mod key;
 mod kms_key;
 mod matcher;
@@ -49,7 +50,9 @@ impl Condition {
         }
         let restricts = (effect == Effect::Deny) != self.is_negated;
         let is_met = |value| {
-            (self.matcher.matches(value, context) || self.kms_keys.contains(value, restricts, context))
+            (self.matcher.matches(value, context)
+                || self.kms_keys.contains(value, restricts, context)
+                || restricts && grantees::any_matches(self.key.name(), value, &self.matcher, context))
                 != self.is_negated
         };
         match (self.quantifier, &values) {

@@ -86,6 +86,7 @@ async fn a_deny_covers_the_attributes_that_a_rename_or_an_append_keeps() {
         ("PutObject", "RequestObjectTag/a", "b", &[("x-amz-tagging", "a=b")][..]),
         ("PutObjectTagging", "RequestObjectTag/a", "b", &[("x-amz-tagging", "a=b")]),
         ("PutObject", "x-amz-acl", "public-read", &[("x-amz-acl", "public-read")]),
+        ("PutObject", "x-amz-grant-read", everyone, &[("x-amz-acl", "public-read")]),
         ("PutObjectAcl", "x-amz-grant-read", everyone, &[("x-amz-grant-read", everyone)]),
         ("PutObject", "x-amz-storage-class", "STANDARD_IA", &[("x-amz-storage-class", "STANDARD_IA")]),
         ("PutObject", "x-amz-website-redirect-location", "/a", &[("x-amz-website-redirect-location", "/a")]),
@@ -158,4 +159,29 @@ async fn long_attributes_of_an_upload_count_for_its_completion_and_its_repetitio
     let padded = format!("id={}000000000000", " ".repeat(5000));
     let refused = server.send("POST", "/bkt/other?uploads", &[("x-amz-grant-read", &padded)], b"").await;
     assert_eq!(refused.error(), (400, "MetadataTooLarge".to_owned()));
+}
+
+#[actix_rt::test]
+async fn a_deny_of_a_grantee_covers_every_spelling_of_its_header() {
+    let server = Server::with_bucket().await;
+    server.send("DELETE", "/bkt?ownershipControls", &[], b"").await;
+    let (all, logs) = (
+        "http://acs.amazonaws.com/groups/global/AllUsers",
+        "uri=http://acs.amazonaws.com/groups/s3/LogDelivery",
+    );
+    let spellings = [format!("uri={all}"), format!("uri=\"{all}\""), format!("{logs}, URI = {all}")];
+    let put = async |grantees: &str| {
+        server.send("PUT", "/bkt/k", &[("x-amz-grant-read", grantees)], b"x").await.status
+    };
+    for (operator, named) in [
+        ("StringEquals", spellings[0].as_str()),
+        ("StringEquals", spellings[1].as_str()),
+        ("StringNotEquals", logs),
+    ] {
+        server.deny("s3:PutObject", "bkt/*", json!({ operator: { "s3:x-amz-grant-read": named } })).await;
+        for grantees in &spellings {
+            assert_eq!(put(grantees).await, 403, "{operator} {named}: {grantees}");
+        }
+        assert_eq!(put(logs).await, 200);
+    }
 }
