@@ -198,7 +198,10 @@ impl ObjectIndex<'_> {
         staged: Staged,
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<AppendOutcome, UpdateError<R>> {
-        self.append_object(bucket, end, new.internal(), staged, check).await
+        self.append_object(bucket, end, new.internal(), staged, |current| {
+            check(current.map(|object| &object.head))
+        })
+        .await
     }
 
     /// Gives an object another key, in one commit.

@@ -1,8 +1,15 @@
 //! A Deny applies to values that are in no header: those of the bucket, of a body, and of the source of an object.
 
+use std::rc::Rc;
+
+use actix_web::dev::Payload;
+use actix_web::test::TestRequest;
+use bytes::Bytes;
+use futures_util::stream;
 use serde_json::Value;
 use serde_json::json;
 
+use super::HOST;
 use super::Server;
 
 impl Server {
@@ -184,4 +191,47 @@ async fn a_deny_of_a_grantee_covers_every_spelling_of_its_header() {
         }
         assert_eq!(put(logs).await, 200);
     }
+}
+
+#[actix_rt::test]
+async fn an_append_keeps_no_attribute_that_is_set_while_its_body_is_read() {
+    let server = Rc::new(Server::with_bucket().await);
+    server.send("PUT", "/bkt/k", &[], b"x").await;
+    server.deny("s3:PutObject", "bkt/*", json!({ "StringEquals": { "s3:RequestObjectTag/a": "b" } })).await;
+    let other = Rc::clone(&server);
+    let body = stream::once(async move {
+        let tags = b"<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>";
+        assert_eq!(other.send("PUT", "/bkt/k?tagging", &[], tags).await.status, 200);
+        Ok(Bytes::from_static(b"y"))
+    });
+    let headers = [("host", HOST), ("content-length", "1"), ("x-amz-write-offset-bytes", "1")];
+    let request = headers
+        .into_iter()
+        .fold(TestRequest::put().uri("/bkt/k"), |request, header| request.append_header(header));
+    let reply =
+        server.pipeline.serve(request.to_http_request(), Payload::Stream { payload: Box::pin(body) }).await;
+    assert_eq!(reply.status().as_u16(), 409);
+    assert_eq!(server.send("GET", "/bkt/k", &[], b"").await.text(), "x");
+}
+
+#[actix_rt::test]
+async fn an_append_is_authorized_with_the_stricter_lock() {
+    let server = Server::new();
+    server.send("PUT", "/bkt", &[("x-amz-bucket-object-lock-enabled", "true")], b"").await;
+    let append = async |offset: &str, mode: &str, until: &str| {
+        let headers = [
+            ("x-amz-write-offset-bytes", offset),
+            ("x-amz-object-lock-mode", mode),
+            ("x-amz-object-lock-retain-until-date", until),
+        ];
+        server.send("PUT", "/bkt/k", &headers, b"x").await.status
+    };
+    let long_compliance = json!({
+        "StringEquals": { "s3:object-lock-mode": "COMPLIANCE" },
+        "DateGreaterThan": { "s3:object-lock-retain-until-date": "2065-01-01T00:00:00Z" },
+    });
+    server.deny("s3:PutObject", "bkt/*", long_compliance).await;
+    assert_eq!(append("0", "COMPLIANCE", "2060-01-01T00:00:00Z").await, 200);
+    assert_eq!(append("1", "GOVERNANCE", "2070-01-01T00:00:00Z").await, 403);
+    assert_eq!(append("1", "GOVERNANCE", "2061-01-01T00:00:00Z").await, 200);
 }

@@ -48,6 +48,19 @@ pub(in crate::ops) enum Inheritance {
     All,
 }
 
+/// Returns the attributes of [`Inheritance::All`] for a comparison, except the encryption, which the store compares.
+pub(in crate::ops) fn inheritable(records::Object { head, body }: &records::Object) -> impl PartialEq {
+    (
+        &head.owner,
+        &head.storage_class,
+        &body.tags,
+        &body.headers.website_redirect,
+        &body.acl,
+        body.retention,
+        body.legal_hold,
+    )
+}
+
 impl OperationContext<'_> {
     /// Requires that the caller may write an object with the attributes of `source` to a key.
     pub(in crate::ops) async fn require_inherited(

@@ -5,6 +5,7 @@
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::authorization::inherited::Inheritance;
+use crate::ops::authorization::inherited::inheritable;
 use crate::ops::encryption::EncryptionInfo;
 use crate::ops::staging::BodyPlace;
 use crate::s3::encryption::EncryptionRequest;
@@ -77,7 +78,7 @@ pub async fn run(
     let parts = current.as_ref().and_then(|current| current.record.body.layout.parts_count()).unwrap_or(0);
     let owner = continuing(call.blob_owner(&bucket, &input.key, &new), current.as_ref().map(|it| &it.record));
     // An append changes no tags.
-    let tags = current.map_or_else(|| new.tags.clone(), |current| current.record.body.tags);
+    let tags = current.as_ref().map_or(&new.tags, |current| &current.record.body.tags).clone();
     let room = call.room_for(&bucket, BodyPlace::End(offset, parts), body.length()).await?;
     let algorithm = input.algorithm.or(existing_checksum.map(|(algorithm, _)| algorithm));
     let options = StageOptions { max_bytes: BODY_BYTES_MAX, algorithm, owner, cipher };
@@ -86,8 +87,10 @@ pub async fn run(
         let message = "Request body cannot be empty when 'write offset' is specified.";
         return Err(Error::with(ErrorCode::InvalidRequest, message));
     }
-    let check_current =
-        |current: Option<&_>| check_write_conditions(&input.conditions, &input.key, current, None);
+    let check_current = |now: Option<&records::Object>| {
+        check_write_conditions(&input.conditions, &input.key, now.map(|now| &now.head), None)?;
+        refuse_changed_attributes(current.as_ref().map(|current| &current.record), now)
+    };
     let append_at = (&input.key, offset);
     match call.store().objects().append_object(&bucket, append_at, new, staged, check_current).await? {
         AppendOutcome::Done(CommittedObject { etag, modified, size, checksum, version, encryption }) => {
@@ -112,6 +115,20 @@ async fn authorize_kept(
     let mut longer = current.clone();
     longer.body.retention = Retention::stricter(current.body.retention, new.retention);
     call.require_inherited(&name.bucket, &name.key, &longer, Inheritance::All).await
+}
+
+/// Refuses the commit if the object no longer has the attributes that were authorized before the body was read.
+fn refuse_changed_attributes<'a>(
+    authorized: Option<&'a records::Object>,
+    now: Option<&'a records::Object>,
+) -> Result<(), Error> {
+    match now.is_none() || authorized.map(inheritable) == now.map(inheritable) {
+        true => Ok(()),
+        false => Err(Error::with(
+            ErrorCode::ConditionalRequestConflict,
+            "The attributes of the object have changed during the append. Send it again.",
+        )),
+    }
 }
 
 /// Names the content that the new bytes continue in the owner section of their part file.

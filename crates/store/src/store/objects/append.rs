@@ -57,7 +57,7 @@ impl<'a> ObjectIndex<'a> {
         (key, offset): (&ObjectKey, u64),
         new: NewObject,
         staged: Staged,
-        check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
+        check: impl Fn(Option<&records::Object>) -> Result<(), R>,
     ) -> Result<AppendOutcome, UpdateError<R>> {
         let (part, guard) = NewPart::from_staged(staged);
         let plan = async |mut change: KeyChange<'_>, _: &mut ()| {
@@ -81,7 +81,8 @@ impl<'a> ObjectIndex<'a> {
             // The write reads the object again. If another append was committed in between, this precondition fails.
             let row = change.key.current();
             change.rows().expect_unchanged(row, revision(current.as_ref()));
-            change.write(&mut pending, Provenance::Dated, &check).await?;
+            let extended = current.as_ref().map(|current| &current.record);
+            change.write(&mut pending, Provenance::Dated, &|_: Option<&ObjectHead>| check(extended)).await?;
             Ok(AppendOutcome::Done(CommittedObject::of(change.key, &pending.object)))
         };
         let key = self.versioned_key(bucket, key).await?;

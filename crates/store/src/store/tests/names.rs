@@ -76,7 +76,7 @@ async fn appends_extend_an_object_at_its_end() {
         fixture
             .store
             .objects()
-            .append_object(&bucket, place, NewObject::default(), staged, always)
+            .append_object(&bucket, place, NewObject::default(), staged, |_| always(None))
             .await
             .unwrap()
     };
@@ -111,7 +111,7 @@ async fn one_of_many_concurrent_appends_succeeds_at_each_offset() {
             fixture
                 .store
                 .objects()
-                .append_object(bucket, place, NewObject::default(), staged, always)
+                .append_object(bucket, place, NewObject::default(), staged, |_| always(None))
                 .await
                 .unwrap()
         }
