@@ -67,12 +67,7 @@ impl<'a> ObjectIndex<'a> {
         let Some(mut pending) = self.sharing_content(&source.record, object).await? else {
             return Ok(CopyOutcome::SourceChanged);
         };
-        // A lost object can still be moved aside.
-        if let Err(error) = Box::pin(self.store.maintenance().verify_reused(&pending)).await
-            && self.get(bucket.record.id, to).await?.is_some()
-        {
-            return Err(error.into());
-        }
+        let is_lost = Box::pin(self.store.maintenance().verify_reused(&pending)).await.is_err();
         let keys = (from.as_str(), to.as_str());
         let keeps_id = keeps_shares && is_folder(keys.0) && folder_marks::has_marks(&bucket.record);
         if keeps_id {
@@ -83,6 +78,9 @@ impl<'a> ObjectIndex<'a> {
         let plan = async |mut change: KeyChange<'_>, pending: &mut PendingObject| {
             if change.follows_conflict() && self.is_obsolete(source, receipt).await? {
                 return Ok(CopyOutcome::SourceChanged);
+            }
+            if is_lost {
+                Box::pin(self.protect_destination(&mut change, pending)).await?;
             }
             let mut provenance = Provenance::Renamed(keys.0);
             if change.key.versioning != Versioning::Never {
@@ -106,6 +104,20 @@ impl<'a> ObjectIndex<'a> {
             self.store.receipts().limit(bucket.record.id).await;
         }
         Ok(outcome)
+    }
+
+    /// Lets an object with lost content move only to a key that is free at the commit.
+    async fn protect_destination(
+        self,
+        change: &mut KeyChange<'_>,
+        pending: &PendingObject,
+    ) -> Result<(), Error> {
+        let row = change.key.current();
+        if self.read_row(row.clone()).await?.is_some() {
+            return self.store.maintenance().verify_reused(pending).await;
+        }
+        change.rows().expect_unchanged(row, None);
+        Ok(())
     }
 
     /// Returns whether the source of a rename has changed, or whether a repetition of the request has done it.
