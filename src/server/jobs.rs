@@ -66,7 +66,7 @@ pub(super) fn start(
     let (sweep, scrub_interval) = (live_settings.sweep.clone(), live_settings.scrub_interval.clone());
     let access_logs = access_logs(live_settings, service, store, machine);
     let (clock, entropy) = (Arc::clone(&machine.clock), Arc::clone(&machine.entropy));
-    let inventories = InventoryJob::new(Arc::clone(store), clock, entropy);
+    let inventories = InventoryJob::new(Arc::clone(store), clock, entropy).in_region(service.region());
     let inventories = inventories.encrypting(Arc::new(ReportEncryptor(Arc::clone(service))));
     let (store_for_jobs, clock) = (Arc::clone(store), Arc::clone(&machine.clock));
     let events = events::jobs(&live_settings.event_limits, targets, service, store, &clock);
@@ -150,6 +150,6 @@ pub(super) fn access_logs(
 ) -> AccessLogJob {
     let (clock, entropy) = (Arc::clone(&machine.clock), Arc::clone(&machine.entropy));
     let interval = live_settings.access_log_interval.clone();
-    let logs = AccessLogJob::new(Arc::clone(store), clock, entropy, interval);
+    let logs = AccessLogJob::new(Arc::clone(store), clock, entropy, interval).in_region(service.region());
     logs.encrypting(Arc::new(ReportEncryptor(Arc::clone(service))))
 }

@@ -53,10 +53,19 @@ impl AccessLogJob {
                 encrypt: None,
                 service: SERVICE,
                 group: Some(GranteeGroup::LogDelivery),
+                region: None,
             },
             entropy,
             interval: interval.into(),
         }
+    }
+
+    /// Sets the region that the policies of target buckets see.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_region(mut self, region: &str) -> Self {
+        self.writer.region = Some(region.to_owned());
+        self
     }
 
     /// Encrypts the log objects with `encrypt`.

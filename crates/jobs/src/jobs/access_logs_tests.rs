@@ -43,7 +43,8 @@ async fn logged(change: impl Fn(&mut records::Bucket)) -> Vec<String> {
     }
     store.access_logs().add("pics", Timestamp::from_millis(1000), "a record");
     let clock = Arc::new(SystemClock);
-    let job = AccessLogJob::new(Arc::clone(store), clock, Arc::new(seeded()), Duration::ZERO);
+    let job = AccessLogJob::new(Arc::clone(store), clock, Arc::new(seeded()), Duration::ZERO)
+        .in_region("eu-west-1");
     job.write(Timestamp::from_millis(2000)).await.unwrap();
     assert!(
         store.access_logs().take(Timestamp::from_millis(u64::MAX)).is_none(),
@@ -81,4 +82,13 @@ async fn a_log_is_not_written_without_permission() {
         logs.configure(&records::BucketAcl(CannedAcl::LogDeliveryWrite.grants(owner, owner)));
     };
     assert!(logged(by_list).await.is_empty(), "ACLs are disabled");
+}
+
+#[tokio::test]
+async fn a_policy_sees_the_region_and_the_account_of_the_target() {
+    for (region, count) in [("eu-west-1", 1), ("us-east-1", 0)] {
+        let keys = format!(r#"RequestedRegion":"{region}","s3:ResourceAccount"#);
+        let policy = BucketPolicy(POLICY.replace("SOURCE", "pics").replace("SourceAccount", &keys));
+        assert_eq!(logged(|logs| logs.configure(&policy)).await.len(), count, "{region}");
+    }
 }

@@ -68,6 +68,8 @@ pub struct ReportWriter {
     pub service: &'static str,
     /// Group of the service, as ACLs name it.
     pub group: Option<GranteeGroup>,
+    /// Region of the deployment, for policies.
+    pub region: Option<String>,
 }
 
 /// A report to write.
@@ -112,12 +114,12 @@ impl ReportWriter {
         let Some(account) = self.account(&report.source.owner).await? else {
             return Ok(ReportOutcome::Refused);
         };
-        let source = (report.source, account);
+        let accounts = (account, report.account.unwrap_or(account));
         let is_expected = match report.account {
             Some(account) => self.account(&target.record.owner).await? == Some(account),
             None => target.record.owner == report.source.owner,
         };
-        if !is_expected || !self.is_allowed(&target, (&name, &key), source)? {
+        if !is_expected || !self.is_allowed(&target, (&name, &key), report.source, accounts)? {
             return Ok(ReportOutcome::Refused);
         }
         let encrypted = match &self.encrypt {
@@ -174,7 +176,8 @@ impl ReportWriter {
         &self,
         target: &Bucket,
         (bucket, key): (&BucketName, &ObjectKey),
-        (source, account): (&records::Bucket, AccountId),
+        source: &records::Bucket,
+        (source_account, target_account): (AccountId, AccountId),
     ) -> Result<bool, Error> {
         let row = &target.record;
         let policy = match row.configuration::<BucketPolicy>()? {
@@ -190,14 +193,17 @@ impl ReportWriter {
             let is_service = self.group.is_some_and(|group| grant.grantee == Grantee::Group(group));
             is_service && grant.permission.includes(Permission::Write)
         };
-        let values = [
+        let mut values = vec![
             ("aws:PrincipalServiceName", self.service.to_owned()),
             ("aws:SourceArn", format!("arn:aws:s3:::{}", source.name)),
-            ("aws:SourceAccount", account.to_string()),
+            ("aws:SourceAccount", source_account.to_string()),
+            ("aws:ResourceAccount", target_account.to_string()),
+            ("s3:ResourceAccount", target_account.to_string()),
             // The target bucket's owner owns the report. Policies check this with the condition key
             // `s3:x-amz-acl`.
             ("s3:x-amz-acl", "bucket-owner-full-control".to_owned()),
         ];
+        values.extend(self.region.clone().map(|region| ("aws:RequestedRegion", region)));
         let conditions = ConditionContext {
             now: self.clock.now(),
             source_ip: None,

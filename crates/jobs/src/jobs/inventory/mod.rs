@@ -71,8 +71,17 @@ const fn week(day: u64) -> u64 {
 impl InventoryJob {
     /// Creates the job. Without a saved cursor, the first pass starts at once.
     pub fn new(store: Arc<Store>, clock: Arc<dyn Clock>, entropy: Arc<dyn Entropy>) -> Self {
-        let writer = ReportWriter { store, clock, encrypt: None, service: SERVICE, group: None };
+        let writer =
+            ReportWriter { store, clock, encrypt: None, service: SERVICE, group: None, region: None };
         Self { writer, entropy, last: 0, pass: None }
+    }
+
+    /// Sets the region that the policies of target buckets see.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_region(mut self, region: &str) -> Self {
+        self.writer.region = Some(region.to_owned());
+        self
     }
 
     /// Encrypts the inventories with `encrypt`.
