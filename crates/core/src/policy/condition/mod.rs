@@ -52,7 +52,7 @@ impl Condition {
         let is_met = |value| {
             (self.matcher.matches(value, context)
                 || self.kms_keys.contains(value, restricts, context)
-                || restricts && grantees::any_matches(self.key.name(), value, &self.matcher, context))
+                || grantees::matches(self.key.name(), value, &self.matcher, restricts, context))
                 != self.is_negated
         };
         match (self.quantifier, &values) {

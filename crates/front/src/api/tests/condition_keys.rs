@@ -189,7 +189,7 @@ async fn a_deny_of_a_grantee_covers_every_spelling_of_its_header() {
         for grantees in &spellings {
             assert_eq!(put(grantees).await, 403, "{operator} {named}: {grantees}");
         }
-        assert_eq!(put(logs).await, 200);
+        assert_eq!([put(logs).await, put(&logs.replace("uri=", "URI = ")).await], [200; 2]);
     }
 }
 
