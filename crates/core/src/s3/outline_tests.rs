@@ -81,6 +81,9 @@ fn a_replication_rule_never_loses_a_restriction() {
             <Destination><Bucket>arn:aws:s3:::b</Bucket></Destination></Rule></ReplicationConfiguration>"
         );
         assert_eq!(replication::read(text.as_bytes()).is_ok(), is_accepted, "{selection}");
+        assert!(
+            replication::read(text.replace("<Bucket>", "<Prefix>b</Prefix><Bucket>").as_bytes()).is_err()
+        );
     }
 }
 

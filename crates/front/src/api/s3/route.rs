@@ -182,14 +182,9 @@ fn refuse_misspelt_parameter(operation: Operation, query: &Query<'_>) -> Result<
     let (parameters, table): (&[&str], &[SubResource]) = match operation {
         O::DeleteBucket => (&[], BUCKET_SUB_RESOURCES),
         O::DeleteObject => (&["versionId", "partNumber"], OBJECT_SUB_RESOURCES),
-        O::PutObject | O::CopyObject => (&["partNumber"], &[]),
-        O::DeleteObjectTagging
-        | O::PutObjectTagging
-        | O::PutObjectAcl
-        | O::PutObjectRetention
-        | O::PutObjectLegalHold
-        | O::UpdateObjectEncryption
-        | O::RestoreObject => (&["versionId"], &[]),
+        // Applications add an `upload_id` of their own to URLs.
+        O::PutObject | O::CopyObject => (&["partNumber", "acl", "tagging", "legal-hold", "retention"], &[]),
+        _ if changes_version(operation) => (&["versionId"], &[]),
         _ => return Ok(()),
     };
     for (name, value) in query.parameters() {
@@ -207,9 +202,28 @@ fn refuse_misspelt_parameter(operation: Operation, query: &Query<'_>) -> Result<
     Ok(())
 }
 
-/// Iterates over the letters of a name in lower case.
+/// Returns whether an operation changes the version in `versionId`, or else the current one.
+pub(super) const fn changes_version(operation: Operation) -> bool {
+    use Operation as O;
+    matches!(
+        operation,
+        O::DeleteObject
+            | O::DeleteObjectTagging
+            | O::PutObjectTagging
+            | O::PutObjectAcl
+            | O::PutObjectRetention
+            | O::PutObjectLegalHold
+            | O::UpdateObjectEncryption
+            | O::RestoreObject
+    )
+}
+
+/// Iterates over the letters of a name in lower case. A URL that was copied from HTML has `amp;` before its names.
 fn letters(name: &str) -> impl Iterator<Item = u8> {
-    name.bytes().filter(u8::is_ascii_alphabetic).map(|letter| letter.to_ascii_lowercase())
+    name.trim_start_matches("amp;")
+        .bytes()
+        .filter(u8::is_ascii_alphabetic)
+        .map(|letter| letter.to_ascii_lowercase())
 }
 
 /// Returns 501 for a sub-resource that is in neither table. AWS adds new ones, and without this check `PUT /bucket?new`

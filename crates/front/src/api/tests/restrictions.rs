@@ -45,6 +45,9 @@ async fn a_header_that_the_operation_would_drop_is_refused() {
         ("DELETE", "/bkt/k?versionid=1", &[], 400),
         ("DELETE", "/bkt/k?tagging&version-id=1", &[], 400),
         ("DELETE", "/bkt/k?UploadId=1", &[], 400),
+        ("DELETE", "/bkt/k?amp%3BversionId=1", &[], 400),
+        ("PUT", "/bkt/k?legalHold=ON", &[], 400),
+        ("PUT", "/bkt/k", &[("x-amz-copy-source", "bkt/other"), ("x-amz-copy-source-version-id", "1")], 400),
         ("DELETE", "/bkt?Policy=1", &[], 400),
         ("PUT", "/bkt/k?upload_id=1&part_number=1", &[], 400),
         ("PUT", "/bkt/other?upload_id=1", &[], 200),
@@ -387,6 +390,11 @@ async fn a_version_id_that_would_be_dropped_destroys_nothing() {
     server.send("PUT", "/bkt/k", &[], b"kept").await;
     server.send("PUT", "/bkt/other", &[], b"x").await;
     assert!(server.send("POST", "/bkt?delete", &[], delete).await.text().contains("NoSuchVersion"));
+    assert_eq!(server.send("POST", "/bkt?delete&versionId=null", &[], delete).await.status, 400);
+    assert_eq!(
+        server.send("PUT", "/bkt/k?tagging", &[("x-amz-version-id", "1")], b"<Tagging/>").await.status,
+        400
+    );
     for (query, source) in
         [("", ("x-amz-copy-source", "bkt/other")), ("&renameObject", ("x-amz-rename-source", "other"))]
     {

@@ -4,6 +4,7 @@ use std::num::IntErrorKind;
 
 use super::not_implemented;
 use crate::api::minio::extensions;
+use crate::api::s3::route::changes_version;
 use crate::gateway::request::Request;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
@@ -30,6 +31,14 @@ pub fn refuse_unsupported(request: &Request<'_>, operation: Operation) -> Result
     for name in request.names() {
         refuse_misplaced(request, operation, name)?;
         extensions::refuse_header(request, operation, name)?;
+    }
+    if operation == Operation::DeleteObjects
+        && request.query.peek("versionId").is_some_and(|id| !id.is_empty())
+    {
+        return Err(Error::with(
+            ErrorCode::InvalidRequest,
+            "DeleteObjects takes the VersionId of each key from its document.",
+        ));
     }
     if !request.raw_query.is_empty() {
         extensions::refuse_parameters(request, operation)?;
@@ -66,9 +75,9 @@ fn refuse_misplaced(request: &Request<'_>, operation: Operation, name: &str) -> 
             );
             return Err(Error::with(ErrorCode::InvalidRequest, message));
         }
-        "x-amz-version-id" if request.method == "DELETE" && request.query.peek("versionId").is_none() => {
+        _ if names_ignored_version(request, operation, name)? => {
             let message =
-                "x-amz-version-id is a header of replies. Name a version with the query parameter versionId.";
+                format!("{name} is a header of replies. Name a version with ?versionId= after its key.");
             return Err(Error::with(ErrorCode::InvalidRequest, message));
         }
         "x-amz-rename-source" => (&[O::RenameObject], "A rename needs the query parameter renameObject."),
@@ -86,6 +95,17 @@ fn refuse_misplaced(request: &Request<'_>, operation: Operation, name: &str) -> 
             format!("{} does not accept the header {name}. {advice}", operation.name()),
         )),
     }
+}
+
+/// Returns whether a header names a version, although the request would change or copy the current one.
+fn names_ignored_version(request: &Request<'_>, operation: Operation, name: &str) -> Result<bool, Error> {
+    Ok(match name {
+        "x-amz-version-id" => changes_version(operation) && request.query.peek("versionId").is_none(),
+        "x-amz-copy-source-version-id" => {
+            request.text("x-amz-copy-source")?.is_some_and(|source| !source.contains("?versionId="))
+        }
+        _ => false,
+    })
 }
 
 /// Returns whether an operation, or the upload that it belongs to, replaces the content of an object.
