@@ -123,8 +123,8 @@ pub(crate) fn explain_forced_deletion(request: &Request<'_>, error: Error) -> Er
     Error { message: message.into(), ..error }
 }
 
-/// Builds the reply to DeleteBucketReplication. minio-go reports the status of AWS as an error.
-pub(crate) fn replication_deleted(request: &Request<'_>) -> Reply {
+/// Builds the reply to DeleteBucketReplication and PutBucketTagging. minio-go and minio-js report the status of AWS as an error.
+pub(crate) fn no_content_or_ok(request: &Request<'_>) -> Reply {
     Reply::empty(if is_of_minio(request) { StatusCode::OK } else { StatusCode::NO_CONTENT })
 }
 

@@ -200,3 +200,12 @@ async fn s3_control_changes_single_tags_of_a_bucket() {
     let refused = server.send("GET", "/v20180820/accesspoint/a", &account, b"").await;
     assert_eq!(control_error(&refused), (501, "NotImplemented".to_owned()));
 }
+
+#[actix_rt::test]
+async fn clients_of_minio_get_its_status_for_new_bucket_tags() {
+    let server = Server::with_bucket().await;
+    let tags = b"<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>";
+    for (agent, status) in [("MinIO (linux; x64) minio-js/8.0.7", 200), ("Boto3/1.40.0", 204)] {
+        assert_eq!(server.send("PUT", "/bkt?tagging", &[("user-agent", agent)], tags).await.status, status);
+    }
+}

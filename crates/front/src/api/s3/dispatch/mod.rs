@@ -230,7 +230,7 @@ pub async fn dispatch(
 
         O::GetBucketReplication => Box::pin(on_bucket(&authorized, bucket::replication::get, |rules| reply::configuration::replication(&rules))).await,
         O::PutBucketReplication => Box::pin(with_document(authorized, request_body, configuration::put_replication)).await,
-        O::DeleteBucketReplication => Box::pin(on_bucket(&authorized, bucket::replication::delete, |()| extensions::replication_deleted(authorized.request))).await,
+        O::DeleteBucketReplication => Box::pin(on_bucket(&authorized, bucket::replication::delete, |()| extensions::no_content_or_ok(authorized.request))).await,
 
         // `pipeline` handles forms, preflight requests and IAM calls before they get here: a form contains
         // its own signature, and a preflight request has none.

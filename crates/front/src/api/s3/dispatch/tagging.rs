@@ -5,6 +5,7 @@ use actix_web::http::StatusCode;
 use super::AuthorizedRequest;
 use super::ReplyResult;
 use super::RequestWithDocument;
+use crate::api::minio::extensions;
 use crate::api::s3::extract::access;
 use crate::api::s3::reply;
 use crate::http::reply::Reply;
@@ -15,7 +16,7 @@ use crate::s3::tagging::BUCKET_TAGS_MAX;
 pub(super) async fn put_bucket_tags(input: RequestWithDocument<'_>) -> ReplyResult {
     let tags = access::new_tags(&input.document, BUCKET_TAGS_MAX)?;
     bucket::tagging::put(&input.context, &input.bucket()?, tags).await?;
-    Ok(Reply::empty(StatusCode::NO_CONTENT))
+    Ok(extensions::no_content_or_ok(input.request))
 }
 
 pub(super) async fn tag_resource(input: RequestWithDocument<'_>) -> ReplyResult {
