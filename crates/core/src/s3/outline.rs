@@ -75,7 +75,8 @@ const REPLICATION: Outline = &[
     ("UseSourceMultiRegionKey", ANY),
     ("ReplicationTime", "Status Time"),
     ("Time", "Minutes"),
-    ("Metrics", "Status EventThreshold"),
+    // minio-py writes the threshold as `Time`.
+    ("Metrics", "Status EventThreshold Time"),
     ("EventThreshold", ANY),
     ("SourceSelectionCriteria", "SseKmsEncryptedObjects ReplicaModifications"),
     ("SseKmsEncryptedObjects", "Status"),

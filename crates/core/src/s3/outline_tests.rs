@@ -78,7 +78,8 @@ fn a_replication_rule_never_loses_a_restriction() {
         let text = format!(
             "<ReplicationConfiguration><Rule><Status>Enabled</Status><Priority>1</Priority>{selection}\
             <DeleteMarkerReplication><Status>Disabled</Status></DeleteMarkerReplication>\
-            <Destination><Bucket>arn:aws:s3:::b</Bucket></Destination></Rule></ReplicationConfiguration>"
+            <Destination><Bucket>arn:aws:s3:::b</Bucket>\
+            <Metrics><Time><Minutes>15</Minutes></Time></Metrics></Destination></Rule></ReplicationConfiguration>"
         );
         assert_eq!(replication::read(text.as_bytes()).is_ok(), is_accepted, "{selection}");
         assert!(

@@ -183,7 +183,8 @@ fn refuse_misspelt_parameter(operation: Operation, query: &Query<'_>) -> Result<
         O::DeleteBucket => (&[], BUCKET_SUB_RESOURCES),
         O::DeleteObject => (&["versionId", "partNumber"], OBJECT_SUB_RESOURCES),
         // Applications add an `upload_id` of their own to URLs.
-        O::PutObject | O::CopyObject => (&["partNumber", "acl", "tagging", "legal-hold", "retention"], &[]),
+        O::PutObject => (&["partNumber", "acl", "tagging", "legal-hold", "retention"], &[]),
+        O::CopyObject | O::RenameObject => (&["partNumber", "versionId"], &[]),
         _ if changes_version(operation) => (&["versionId"], &[]),
         _ => return Ok(()),
     };
@@ -202,12 +203,13 @@ fn refuse_misspelt_parameter(operation: Operation, query: &Query<'_>) -> Result<
     Ok(())
 }
 
-/// Returns whether an operation changes the version in `versionId`, or else the current one.
+/// Returns whether an operation changes the versions that it names, or else the current ones.
 pub(super) const fn changes_version(operation: Operation) -> bool {
     use Operation as O;
     matches!(
         operation,
         O::DeleteObject
+            | O::DeleteObjects
             | O::DeleteObjectTagging
             | O::PutObjectTagging
             | O::PutObjectAcl

@@ -51,6 +51,8 @@ async fn a_header_that_the_operation_would_drop_is_refused() {
         ("DELETE", "/bkt?Policy=1", &[], 400),
         ("PUT", "/bkt/k?upload_id=1&part_number=1", &[], 400),
         ("PUT", "/bkt/other?upload_id=1", &[], 200),
+        ("PUT", "/bkt/k?versionid=1", &[("x-amz-copy-source", "bkt/other")], 400),
+        ("DELETE", "/bkt/other", &[("x-amz-version-id", "")], 204),
     ] {
         assert_eq!(server.send(method, uri, headers, b"").await.status, status, "{uri} {headers:?}");
     }
@@ -390,7 +392,9 @@ async fn a_version_id_that_would_be_dropped_destroys_nothing() {
     server.send("PUT", "/bkt/k", &[], b"kept").await;
     server.send("PUT", "/bkt/other", &[], b"x").await;
     assert!(server.send("POST", "/bkt?delete", &[], delete).await.text().contains("NoSuchVersion"));
-    assert_eq!(server.send("POST", "/bkt?delete&versionId=null", &[], delete).await.status, 400);
+    for uri in ["/bkt?delete&versionId=null", "/bkt?delete&versionid=null"] {
+        assert_eq!(server.send("POST", uri, &[], delete).await.status, 400);
+    }
     assert_eq!(
         server.send("PUT", "/bkt/k?tagging", &[("x-amz-version-id", "1")], b"<Tagging/>").await.status,
         400

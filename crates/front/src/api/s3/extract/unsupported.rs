@@ -99,10 +99,14 @@ fn refuse_misplaced(request: &Request<'_>, operation: Operation, name: &str) -> 
 
 /// Returns whether a header names a version, although the request would change or copy the current one.
 fn names_ignored_version(request: &Request<'_>, operation: Operation, name: &str) -> Result<bool, Error> {
+    let is_given = || request.bytes(name).is_some_and(|id| !id.is_empty());
     Ok(match name {
-        "x-amz-version-id" => changes_version(operation) && request.query.peek("versionId").is_none(),
+        "x-amz-version-id" => {
+            is_given() && changes_version(operation) && request.query.peek("versionId").is_none()
+        }
         "x-amz-copy-source-version-id" => {
-            request.text("x-amz-copy-source")?.is_some_and(|source| !source.contains("?versionId="))
+            is_given()
+                && request.text("x-amz-copy-source")?.is_some_and(|source| !source.contains("?versionId="))
         }
         _ => false,
     })
