@@ -23,6 +23,7 @@ use tokio::sync::Mutex;
 use super::BlobMaintenance;
 use super::Error;
 use super::Store;
+use super::blobs::incomplete_orphans::IncompleteOrphans;
 use super::blobs::uncommitted_blobs::BlobGuard;
 use super::databases::SharedEngineCalls;
 use super::engines::TransactionOutcome;
@@ -57,6 +58,7 @@ pub(super) struct SharedMode {
     reserved: Vec<Mutex<ReservedIds>>,
     /// The errors of the failing jobs whose lease this server has, by their names.
     pub(super) failed_jobs: parking_lot::Mutex<BTreeMap<String, String>>,
+    pub(super) incomplete_orphans: parking_lot::Mutex<IncompleteOrphans>,
 }
 
 /// Ids for the next uploads. Each commit reserves twice as many as the one before, so a quiet server has few unused ones.
@@ -107,6 +109,7 @@ impl SharedMode {
             delay_of_others: AtomicU64::new(0),
             reserved,
             failed_jobs: parking_lot::Mutex::default(),
+            incomplete_orphans: parking_lot::Mutex::default(),
         }
     }
 
@@ -126,7 +129,7 @@ impl SharedMode {
     }
 
     /// Returns the cut-off at the revision `now`: a reclaim row at or below it is due.
-    fn cutoff(&self, now: u64) -> u64 {
+    pub(super) fn cutoff(&self, now: u64) -> u64 {
         let delay = self.reclaim_delay.max(Duration::from_secs(self.delay_of_others.load(Ordering::Relaxed)));
         now.saturating_sub(u64::try_from(delay.as_micros()).unwrap_or(u64::MAX))
     }

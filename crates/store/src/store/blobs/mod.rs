@@ -17,6 +17,7 @@ pub(super) mod frame_decoder;
 pub(super) mod frame_encoder;
 mod hash_backlog;
 pub(super) mod hashers;
+pub(super) mod incomplete_orphans;
 mod inline_read;
 pub(super) mod md5;
 pub(super) mod part_scrub;

@@ -1,6 +1,6 @@
 //! Finds orphans in a part store: parts that have neither a reference nor a reclaim row, as after a restore.
 //!
-//! An orphan gets a reclaim row, so it is deleted after the same delay and with the same checks as every other part.
+//! A complete orphan gets a reclaim row, so it is deleted after the same delay and with the same checks as every other part.
 
 use std::collections::BTreeMap;
 
@@ -30,6 +30,7 @@ impl BlobMaintenance<'_> {
     /// Starts to list the part store. Returns `None` on volumes.
     #[doc(hidden)]
     pub fn list_parts(self) -> Option<PartListing> {
+        self.store.shared_mode.as_ref()?.incomplete_orphans.lock().begin_listing();
         self.store.engines().shared_engines().map(|(_, parts)| parts.list())
     }
 
@@ -66,9 +67,10 @@ impl BlobMaintenance<'_> {
             return Ok(0);
         }
         for orphan in &orphans {
-            // Pieces without a last object are no data. They can have gaps, behind which the reclaim job would not look.
             if !orphan.has_last_object() && !parts.is_complete(orphan.blob).await? {
-                parts.remove_objects(orphan.names.clone()).await?;
+                if self.has_outlasted_delay(orphan.blob) {
+                    parts.remove_objects(orphan.names.clone()).await?;
+                }
                 continue;
             }
             let task = ReclaimTask { blob: orphan.blob, at: self.store.shared_time() };
@@ -76,5 +78,17 @@ impl BlobMaintenance<'_> {
             self.store.replace_row(keys::reclaim(orphan.blob), None, &task).await?;
         }
         Ok(orphans.len())
+    }
+
+    /// Returns whether an incomplete orphan has been listed for the whole reclaim delay.
+    fn has_outlasted_delay(self, blob: BlobId) -> bool {
+        let (Some(shared_mode), Some(databases)) =
+            (&self.store.shared_mode, self.store.engines().databases())
+        else {
+            return false;
+        };
+        let since =
+            shared_mode.incomplete_orphans.lock().listed_since(blob, databases.first().newest_commit());
+        since < shared_mode.cutoff(databases.settled_time())
     }
 }

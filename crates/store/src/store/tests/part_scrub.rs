@@ -116,10 +116,12 @@ fn the_sweep_deletes_orphans_after_the_delay_and_nothing_else() {
         let running = stage(&store, &body(2, PIECES)).await;
         let all = parts.part_names().len();
         sweep(&store).await;
-        assert_eq!(parts.part_names().len(), all - 1, "only the stray piece goes at once");
+        assert_eq!(parts.part_names().len(), all, "the stray piece waits too");
         drop(running);
         timer::sleep(DELAY * 2).await;
-        assert_eq!((reclaim(&store).await, parts.part_names()), (0, kept));
+        assert_eq!(reclaim(&store).await, 0);
+        sweep(&store).await;
+        assert_eq!(parts.part_names(), kept);
         assert!(read(&store, &bucket, "kept").await.is_some());
     });
 }
