@@ -1,6 +1,7 @@
 //! Writes server access logs: the records that requests leave in memory become objects
 //! (<https://docs.aws.amazon.com/AmazonS3/latest/userguide/ServerLogs.html>).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -36,6 +37,8 @@ pub struct AccessLogJob {
     entropy: Arc<dyn Entropy>,
     /// Maximum time that a record waits in memory.
     interval: LiveSetting<Duration>,
+    /// The buckets whose last log was discarded, with the reason.
+    refusals: parking_lot::Mutex<BTreeMap<BucketName, String>>,
 }
 
 impl AccessLogJob {
@@ -57,6 +60,7 @@ impl AccessLogJob {
             },
             entropy,
             interval: interval.into(),
+            refusals: parking_lot::Mutex::default(),
         }
     }
 
@@ -118,15 +122,27 @@ impl AccessLogJob {
             content_type: "text/plain",
             body: log.lines.clone().into(),
         };
-        if self.writer.write_report(report).await? == ReportOutcome::Refused {
-            let (bucket, target) = (&source.name, &logging.bucket);
-            tracing::warn!(
-                bucket,
-                target,
-                "discarded a server access log: the target bucket does not exist, is full, or does not allow {SERVICE} to write"
-            );
-        }
+        match self.writer.write_report(report).await? {
+            ReportOutcome::Written => self.refusals.lock().remove(&name),
+            ReportOutcome::Refused => {
+                self.refusals.lock().insert(name, self.writer.log_refusal(&source.name, &logging.bucket))
+            }
+        };
         Ok(())
+    }
+
+    /// Returns the first refusal of a bucket that is still logged.
+    async fn current_refusal(&self) -> Result<Option<String>, Error> {
+        loop {
+            let first = self.refusals.lock().first_key_value().map(|(name, why)| (name.clone(), why.clone()));
+            let Some((name, refusal)) = first else { return Ok(None) };
+            if let Some(source) = self.writer.store.buckets().get(&name).await?
+                && source.record.configuration::<BucketLogging>()?.is_some()
+            {
+                return Ok(Some(refusal));
+            }
+            self.refusals.lock().remove(&name);
+        }
     }
 }
 
@@ -139,11 +155,12 @@ impl Job for AccessLogJob {
         self.interval.get().min(PAUSE_MAX)
     }
 
-    fn step<'a>(&'a mut self, _control: &'a JobControl) -> StepFuture<'a> {
+    fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {
         Box::pin(async {
             let now = self.writer.clock.now();
             let until = now.as_millis().saturating_sub(self.interval.get().as_millis() as u64);
             self.write(Timestamp::from_millis(until)).await?;
+            control.set_obstacle(self.current_refusal().await?);
             Ok(Step::Idle)
         })
     }

@@ -53,6 +53,14 @@ async fn logged(change: impl Fn(&mut records::Bucket)) -> Vec<String> {
     let logs = store.buckets().get(&BucketName::new("logs").unwrap()).await.unwrap().unwrap();
     let page =
         store.objects().list(logs.record.id, ListQuery { limit: 10, ..ListQuery::default() }).await.unwrap();
+    assert_eq!(job.current_refusal().await.unwrap().is_some(), page.items.is_empty());
+    let pics = store.buckets().get(&BucketName::new("pics").unwrap()).await.unwrap().unwrap();
+    let stop_logging = |row: &mut records::Bucket| {
+        row.forget::<BucketLogging>();
+        Ok::<_, ()>(())
+    };
+    store.buckets().change(&pics, stop_logging).await.unwrap();
+    assert_eq!(job.current_refusal().await.unwrap(), None);
     page.items.iter().map(|item| item.name().to_owned()).collect()
 }
 

@@ -102,6 +102,16 @@ pub enum ReportOutcome {
 }
 
 impl ReportWriter {
+    /// Logs that a target has refused a report, and returns that sentence for the status.
+    pub fn log_refusal(&self, source: &str, target: &str) -> String {
+        let refusal = format!(
+            "a report about the bucket {source} was discarded: its target {target:?} does not exist, is full, or does not allow {} to write",
+            self.service
+        );
+        tracing::warn!(bucket = source, target, "{refusal}");
+        refusal
+    }
+
     /// Writes a report.
     ///
     /// # Errors

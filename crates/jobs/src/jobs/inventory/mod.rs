@@ -61,6 +61,8 @@ struct Pass {
     has_more: bool,
     waiting: VecDeque<(Arc<records::Bucket>, Inventory)>,
     report: Option<Report>,
+    /// The last inventory that its target has refused.
+    refusal: Option<String>,
 }
 
 /// Returns the number of the week that contains a day. Weeks start on Sunday; 1970 started on a Thursday.
@@ -97,7 +99,15 @@ impl InventoryJob {
         if is_requested || (self.pass.is_none() && day > self.last) {
             let is_weekly = is_requested || week(day) > week(self.last);
             let waiting = VecDeque::new();
-            self.pass = Some(Pass { day, is_weekly, after: None, has_more: true, waiting, report: None });
+            self.pass = Some(Pass {
+                day,
+                is_weekly,
+                after: None,
+                has_more: true,
+                waiting,
+                report: None,
+                refusal: None,
+            });
             control.begin(Progress::default());
         }
         let Some(pass) = &mut self.pass else { return Ok(Step::Idle) };
@@ -105,6 +115,7 @@ impl InventoryJob {
             let objects = report.advance(&self.writer, self.entropy.as_ref()).await?;
             control.advance(0, objects.unwrap_or(0));
             if objects.is_none() {
+                pass.refusal = report.refusal.take().or(pass.refusal.take());
                 pass.report = None;
             }
             return Ok(Step::Busy);
@@ -116,6 +127,11 @@ impl InventoryJob {
         if pass.has_more {
             pass.queue_due(&self.writer.store).await?;
             return Ok(Step::Busy);
+        }
+        // A pass without the weekly inventories proves nothing about their targets.
+        if pass.refusal.is_some() || pass.is_weekly {
+            let advice = |refusal| format!("{refusal}; correct that and run `holdall job start inventory`");
+            control.set_obstacle(pass.refusal.take().map(advice));
         }
         self.last = pass.day;
         self.pass = None;

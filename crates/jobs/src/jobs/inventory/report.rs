@@ -49,6 +49,8 @@ pub struct Report {
     after: After,
     is_listed: bool,
     files: Vec<File>,
+    /// Why the inventory has ended early.
+    pub refusal: Option<String>,
 }
 
 struct File {
@@ -60,7 +62,16 @@ struct File {
 impl Report {
     pub fn new(source: Arc<records::Bucket>, inventory: Inventory, begun: Timestamp) -> Self {
         let columns = columns(&inventory);
-        Self { source, inventory, columns, begun, after: None, is_listed: false, files: Vec::new() }
+        Self {
+            source,
+            inventory,
+            columns,
+            begun,
+            after: None,
+            is_listed: false,
+            files: Vec::new(),
+            refusal: None,
+        }
     }
 
     /// Writes the next data file, and returns the number of its objects. Returns `None` when the inventory is
@@ -105,12 +116,7 @@ impl Report {
         let file = File { key, size: body.len(), md5: hex::encode(md5::Md5::digest(&body)) };
         let objects = entries.len() as u64;
         if self.write_report(writer, &file.key, body, content_type).await? == ReportOutcome::Refused {
-            let (bucket, target) = (&self.source.name, &self.inventory.bucket);
-            tracing::warn!(
-                bucket,
-                target,
-                "stopped an inventory: the target bucket does not exist, is full, or does not allow s3.amazonaws.com to write"
-            );
+            self.refusal = Some(writer.log_refusal(&self.source.name, &self.inventory.bucket));
             return Ok(None);
         }
         self.files.push(file);
@@ -188,7 +194,7 @@ impl Report {
 
     /// Writes the manifest, the list of files for Hive, and last the checksum of the manifest, which marks
     /// the inventory as complete.
-    async fn finish(&self, writer: &ReportWriter) -> Result<(), Error> {
+    async fn finish(&mut self, writer: &ReportWriter) -> Result<(), Error> {
         let prefix = self.key_prefix();
         let at = date::iso(self.begun);
         let (day, hour, minute) = (&at[..10], &at[11..13], &at[14..16]);
@@ -198,9 +204,16 @@ impl Report {
         let manifest = self.manifest().into_bytes();
         let checksum = hex::encode(md5::Md5::digest(&manifest)).into_bytes();
         let folder = format!("{prefix}{day}T{hour}-{minute}Z/");
-        self.write_report(writer, &hive, links.into_bytes(), "text/plain").await?;
-        self.write_report(writer, &format!("{folder}manifest.json"), manifest, "application/json").await?;
-        self.write_report(writer, &format!("{folder}manifest.checksum"), checksum, "text/plain").await?;
+        for (key, body, content_type) in [
+            (hive, links.into_bytes(), "text/plain"),
+            (format!("{folder}manifest.json"), manifest, "application/json"),
+            (format!("{folder}manifest.checksum"), checksum, "text/plain"),
+        ] {
+            if self.write_report(writer, &key, body, content_type).await? == ReportOutcome::Refused {
+                self.refusal = Some(writer.log_refusal(&self.source.name, target));
+                break;
+            }
+        }
         Ok(())
     }
 

@@ -141,3 +141,22 @@ async fn a_bucket_that_denies_the_service_gets_no_inventory() {
     inventories.pass(20_000).await;
     assert!(inventories.keys().await.is_empty());
 }
+
+#[tokio::test]
+async fn a_refused_manifest_fails_the_job_and_gets_no_checksum() {
+    let mut inventories = InventoryFixture::new(&[("all", "CSV", "Weekly")]).await;
+    let control = JobControl::new("inventory", 0, Arc::default(), inventories.clock.clone());
+    let deny = r#"[{"Effect":"Deny","Principal":"*","Action":"s3:PutObject","Resource":"arn:aws:s3:::lists/*.json"},"#;
+    let denying = POLICY.replacen('[', deny, 1);
+    // A Friday, a Saturday, a Sunday.
+    for (number, policy, is_written) in
+        [(20_000, denying.as_str(), false), (20_001, POLICY, false), (20_002, POLICY, true)]
+    {
+        let lists = inventories.lists().await;
+        change(&inventories.fixture, &lists, |row| row.configure(&BucketPolicy(policy.to_owned()))).await;
+        inventories.clock.set(day(number));
+        while inventories.job.step(&control).await.unwrap() == Step::Busy {}
+        assert_eq!(inventories.keys().await.iter().any(|key| key.ends_with(".checksum")), is_written);
+        assert_eq!(control.status().last_error.is_none(), is_written);
+    }
+}
