@@ -24,6 +24,7 @@ const LOG: &str = "log";
 /// A running server; killed when dropped.
 pub struct Program {
     child: Child,
+    directory: PathBuf,
     /// Address of the S3 listener.
     pub address: SocketAddr,
     /// Address of the admin listener.
@@ -60,14 +61,21 @@ impl Program {
         };
         let [address, admin_address, webdav_address, console_address] =
             ["S3", "admin", "WebDAV", "console"].map(&mut address);
-        Self { child, address, admin_address, console_address, webdav_address }
+        Self {
+            child,
+            directory: directory.to_owned(),
+            address,
+            admin_address,
+            console_address,
+            webdav_address,
+        }
     }
 
     /// Stops the server with SIGTERM and waits until it has ended.
     pub fn stop(mut self) {
         kill_process(Pid::from_child(&self.child), Signal::TERM).unwrap();
         let status = self.child.wait().unwrap();
-        assert!(status.success(), "the server ended with {status}");
+        assert!(status.success(), "the server ended with {status}:\n{}", log_of(&self.directory));
     }
 }
 

@@ -215,7 +215,8 @@ impl ReplicaWorker {
                 self.maintain();
             }
         }
-        self.replica.database.write().take();
+        // A cancelled read can still hold the database. If its thread closed it while the process ends, RocksDB would abort.
+        self.close();
     }
 
     fn execute(&mut self, command: ReplicaCommand) {

@@ -201,3 +201,22 @@ fn cached_rows_are_never_older_than_scanned_or_committed_ones() {
     meta.commit(deletion).unwrap();
     assert_eq!(cached(), None);
 }
+
+#[test]
+fn the_database_is_closed_with_its_store_although_a_read_still_runs() {
+    let directory = TempDir::new().unwrap();
+    let meta = open(&directory);
+    let (held, set) = (database(&meta), Arc::clone(&meta.set));
+    let database = Arc::downgrade(&held);
+    std::thread::scope(|scope| {
+        scope.spawn(move || {
+            while set.leader().is_some() {
+                std::thread::yield_now();
+            }
+            crate::sys::timer::block_for(std::time::Duration::from_millis(100));
+            drop(held);
+        });
+        drop(meta);
+        assert_eq!(database.strong_count(), 0);
+    });
+}
