@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::JobControl;
@@ -39,6 +41,8 @@ pub struct AccessLogJob {
     interval: LiveSetting<Duration>,
     /// The buckets whose last log was discarded, with the reason.
     refusals: parking_lot::Mutex<BTreeMap<BucketName, String>>,
+    /// Number of records that found no room in memory since an operator last started the job.
+    lost: AtomicU64,
 }
 
 impl AccessLogJob {
@@ -61,6 +65,7 @@ impl AccessLogJob {
             entropy,
             interval: interval.into(),
             refusals: parking_lot::Mutex::default(),
+            lost: AtomicU64::new(0),
         }
     }
 
@@ -92,6 +97,7 @@ impl AccessLogJob {
         match logs.take_lost() {
             0 => {}
             lost => {
+                self.lost.fetch_add(lost, Ordering::Relaxed);
                 tracing::warn!(
                     lost,
                     "lost records of server access logs: they arrived faster than the job could write them"
@@ -124,11 +130,18 @@ impl AccessLogJob {
         };
         match self.writer.write_report(report).await? {
             ReportOutcome::Written => self.refusals.lock().remove(&name),
-            ReportOutcome::Refused => {
-                self.refusals.lock().insert(name, self.writer.log_refusal(&source.name, &logging.bucket))
-            }
+            ReportOutcome::Refused(reason) => self
+                .refusals
+                .lock()
+                .insert(name, self.writer.log_refusal(&source.name, &logging.bucket, reason)),
         };
         Ok(())
+    }
+
+    /// Describes the records that were lost, if there are any.
+    fn loss(&self) -> Option<String> {
+        let lost = self.lost.load(Ordering::Relaxed);
+        (lost > 0).then(|| format!("records that were lost because too many were waiting: {lost}; accept that with `holdall job start access-logs`"))
     }
 
     /// Returns the first refusal of a bucket that is still logged.
@@ -157,10 +170,13 @@ impl Job for AccessLogJob {
 
     fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {
         Box::pin(async {
+            if control.take_request() {
+                self.lost.store(0, Ordering::Relaxed);
+            }
             let now = self.writer.clock.now();
             let until = now.as_millis().saturating_sub(self.interval.get().as_millis() as u64);
             self.write(Timestamp::from_millis(until)).await?;
-            control.set_obstacle(self.current_refusal().await?);
+            control.set_obstacle(self.current_refusal().await?.or_else(|| self.loss()));
             Ok(Step::Idle)
         })
     }

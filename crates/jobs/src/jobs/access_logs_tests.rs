@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::base::MAIN_CANONICAL_ID;
+use crate::jobs::Command;
 use crate::meta::records;
 use crate::meta::records::BucketPolicy;
 use crate::s3::acl::CannedAcl;
@@ -99,4 +100,19 @@ async fn a_policy_sees_the_region_and_the_account_of_the_target() {
         let policy = BucketPolicy(POLICY.replace("SOURCE", "pics").replace("SourceAccount", &keys));
         assert_eq!(logged(|logs| logs.configure(&policy)).await.len(), count, "{region}");
     }
+}
+
+#[tokio::test]
+async fn lost_records_fail_the_job_until_an_operator_starts_it() {
+    let (fixture, clock) = (Fixture::new(1, 1), Arc::new(SystemClock));
+    fixture.store.access_logs().add("pics", Timestamp::default(), &"x".repeat(32 << 20));
+    let control = JobControl::new("access-logs", 0, Arc::default(), clock.clone());
+    let mut job = AccessLogJob::new(Arc::clone(&fixture.store), clock, Arc::new(seeded()), Duration::ZERO);
+    for _ in 0..2 {
+        job.step(&control).await.unwrap();
+        assert!(control.status().last_error.unwrap().contains("waiting: 1;"));
+    }
+    control.command(Command::Start);
+    job.step(&control).await.unwrap();
+    assert_eq!(control.status().last_error, None);
 }

@@ -97,15 +97,15 @@ pub struct ReportObject<'a> {
 pub enum ReportOutcome {
     /// The report was written.
     Written,
-    /// The target bucket does not exist, has another owner, is full, or does not allow the service to write.
-    Refused,
+    /// The report cannot be written, for this reason.
+    Refused(&'static str),
 }
 
 impl ReportWriter {
     /// Logs that a target has refused a report, and returns that sentence for the status.
-    pub fn log_refusal(&self, source: &str, target: &str) -> String {
+    pub fn log_refusal(&self, source: &str, target: &str, reason: &str) -> String {
         let refusal = format!(
-            "a report about the bucket {source} was discarded: its target {target:?} does not exist, is full, or does not allow {} to write",
+            "{} has discarded a report about the bucket {source} for the target {target:?}: {reason}",
             self.service
         );
         tracing::warn!(bucket = source, target, "{refusal}");
@@ -118,19 +118,26 @@ impl ReportWriter {
     /// The store failed; a later attempt may succeed.
     pub async fn write_report(&self, report: ReportObject<'_>) -> Result<ReportOutcome, Error> {
         let (Ok(name), Ok(key)) = (BucketName::new(report.target), ObjectKey::new(report.key)) else {
-            return Ok(ReportOutcome::Refused);
+            return Ok(ReportOutcome::Refused(
+                "the name of the target is invalid, or its prefix is too long",
+            ));
         };
-        let Some(target) = self.store.buckets().get(&name).await? else { return Ok(ReportOutcome::Refused) };
+        let Some(target) = self.store.buckets().get(&name).await? else {
+            return Ok(ReportOutcome::Refused("the target does not exist"));
+        };
         let Some(account) = self.account(&report.source.owner).await? else {
-            return Ok(ReportOutcome::Refused);
+            return Ok(ReportOutcome::Refused("the account of the bucket was deleted"));
         };
         let accounts = (account, report.account.unwrap_or(account));
         let is_expected = match report.account {
             Some(account) => self.account(&target.record.owner).await? == Some(account),
             None => target.record.owner == report.source.owner,
         };
-        if !is_expected || !self.is_allowed(&target, (&name, &key), report.source, accounts)? {
-            return Ok(ReportOutcome::Refused);
+        if !is_expected {
+            return Ok(ReportOutcome::Refused("the target belongs to another account"));
+        }
+        if !self.is_allowed(&target, (&name, &key), report.source, accounts)? {
+            return Ok(ReportOutcome::Refused("the target does not allow this service to write"));
         }
         let encrypted = match &self.encrypt {
             Some(encrypt) => encrypt.encrypt(&target).await?,
@@ -166,14 +173,14 @@ impl ReportWriter {
             Ok(staged) => staged,
             Err(StageError::Store(error)) => return Err(error),
             // The body has no expected digests and no length limit, so other errors do not occur.
-            Err(_) => return Ok(ReportOutcome::Refused),
+            Err(_) => return Ok(ReportOutcome::Refused("its content was refused")),
         };
         let put =
             self.store.objects().put_object(&target, &key, new, staged, |_| Ok::<_, Infallible>(())).await;
         match put {
             Ok(_) => Ok(ReportOutcome::Written),
             Err(UpdateError::NoSuchBucket | UpdateError::OverQuota | UpdateError::CannotReplicate(_)) => {
-                Ok(ReportOutcome::Refused)
+                Ok(ReportOutcome::Refused("the target is full, was deleted, or cannot replicate it"))
             }
             Err(UpdateError::Store(error)) => Err(error),
             Err(UpdateError::Refused(never)) => match never {},

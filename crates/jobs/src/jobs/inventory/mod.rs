@@ -48,6 +48,8 @@ pub struct InventoryJob {
     entropy: Arc<dyn Entropy>,
     /// Day of the last complete pass, counted from 1970.
     last: u64,
+    /// `true` from a refused inventory until a pass has written all of them.
+    is_incomplete: bool,
     pass: Option<Pass>,
 }
 
@@ -75,7 +77,7 @@ impl InventoryJob {
     pub fn new(store: Arc<Store>, clock: Arc<dyn Clock>, entropy: Arc<dyn Entropy>) -> Self {
         let writer =
             ReportWriter { store, clock, encrypt: None, service: SERVICE, group: None, region: None };
-        Self { writer, entropy, last: 0, pass: None }
+        Self { writer, entropy, last: 0, is_incomplete: false, pass: None }
     }
 
     /// Sets the region that the policies of target buckets see.
@@ -130,6 +132,7 @@ impl InventoryJob {
         }
         // A pass without the weekly inventories proves nothing about their targets.
         if pass.refusal.is_some() || pass.is_weekly {
+            self.is_incomplete = pass.refusal.is_some();
             let advice = |refusal| format!("{refusal}; correct that and run `holdall job start inventory`");
             control.set_obstacle(pass.refusal.take().map(advice));
         }
@@ -177,7 +180,9 @@ impl Job for InventoryJob {
     }
 
     fn cursor(&self) -> Vec<u8> {
-        self.last.to_be_bytes().to_vec()
+        // The next process repeats an incomplete pass, and so finds its refusal again.
+        let last = if self.is_incomplete { 0 } else { self.last };
+        last.to_be_bytes().to_vec()
     }
 
     fn resume(&mut self, cursor: &[u8]) {

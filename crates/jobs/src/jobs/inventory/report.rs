@@ -115,8 +115,10 @@ impl Report {
         let key = format!("{}data/{unique}.{extension}", self.key_prefix());
         let file = File { key, size: body.len(), md5: hex::encode(md5::Md5::digest(&body)) };
         let objects = entries.len() as u64;
-        if self.write_report(writer, &file.key, body, content_type).await? == ReportOutcome::Refused {
-            self.refusal = Some(writer.log_refusal(&self.source.name, &self.inventory.bucket));
+        if let ReportOutcome::Refused(reason) =
+            self.write_report(writer, &file.key, body, content_type).await?
+        {
+            self.refusal = Some(writer.log_refusal(&self.source.name, &self.inventory.bucket, reason));
             return Ok(None);
         }
         self.files.push(file);
@@ -209,8 +211,10 @@ impl Report {
             (format!("{folder}manifest.json"), manifest, "application/json"),
             (format!("{folder}manifest.checksum"), checksum, "text/plain"),
         ] {
-            if self.write_report(writer, &key, body, content_type).await? == ReportOutcome::Refused {
-                self.refusal = Some(writer.log_refusal(&self.source.name, target));
+            if let ReportOutcome::Refused(reason) =
+                self.write_report(writer, &key, body, content_type).await?
+            {
+                self.refusal = Some(writer.log_refusal(&self.source.name, target, reason));
                 break;
             }
         }

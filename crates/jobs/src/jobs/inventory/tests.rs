@@ -158,5 +158,6 @@ async fn a_refused_manifest_fails_the_job_and_gets_no_checksum() {
         while inventories.job.step(&control).await.unwrap() == Step::Busy {}
         assert_eq!(inventories.keys().await.iter().any(|key| key.ends_with(".checksum")), is_written);
         assert_eq!(control.status().last_error.is_none(), is_written);
+        assert_eq!(inventories.job.cursor() != [0; 8], is_written, "a restart repeats the pass");
     }
 }
