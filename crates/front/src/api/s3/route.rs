@@ -184,7 +184,9 @@ fn refuse_misspelt_parameter(operation: Operation, query: &Query<'_>) -> Result<
         O::DeleteObject => (&["versionId", "partNumber"], OBJECT_SUB_RESOURCES),
         // Applications add an `upload_id` of their own to URLs.
         O::PutObject => (&["partNumber", "acl", "tagging", "legal-hold", "retention"], &[]),
-        O::CopyObject | O::RenameObject => (&["partNumber", "versionId"], &[]),
+        O::CopyObject | O::RenameObject => {
+            (&["partNumber", "versionId", "acl", "tagging", "legal-hold", "retention"], &[])
+        }
         _ if changes_version(operation) => (&["versionId"], &[]),
         _ => return Ok(()),
     };

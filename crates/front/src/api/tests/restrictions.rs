@@ -47,6 +47,7 @@ async fn a_header_that_the_operation_would_drop_is_refused() {
         ("DELETE", "/bkt/k?UploadId=1", &[], 400),
         ("DELETE", "/bkt/k?amp%3BversionId=1", &[], 400),
         ("PUT", "/bkt/k?legalHold=ON", &[], 400),
+        ("PUT", "/bkt/k?legalHold=ON", &[("x-amz-copy-source", "bkt/other")], 400),
         ("PUT", "/bkt/k", &[("x-amz-copy-source", "bkt/other"), ("x-amz-copy-source-version-id", "1")], 400),
         ("DELETE", "/bkt?Policy=1", &[], 400),
         ("PUT", "/bkt/k?upload_id=1&part_number=1", &[], 400),
