@@ -176,14 +176,14 @@ pub fn route(line: &RequestLine<'_>, query: &Query<'_>, domains: &[String]) -> R
 }
 
 /// Refuses another spelling of a parameter that would have narrowed a deletion or a write. As an unknown parameter,
-/// `versionid` would delete the current object, and `partnumber` would replace the object with one part.
+/// `versionid` would delete the current object, and `Tagging` would replace it with a document of tags.
 fn refuse_misspelt_parameter(operation: Operation, query: &Query<'_>) -> Result<(), Error> {
     use Operation as O;
     let (parameters, table): (&[&str], &[SubResource]) = match operation {
         O::DeleteBucket => (&[], BUCKET_SUB_RESOURCES),
         O::DeleteObject => (&["versionId", "partNumber"], OBJECT_SUB_RESOURCES),
-        // Applications add an `upload_id` of their own to URLs.
-        O::PutObject => (&["partNumber", "acl", "tagging", "legal-hold", "retention"], &[]),
+        // AWS was recorded to accept an upload with `UploadId` and `PartNumber`.
+        O::PutObject => (&["acl", "tagging", "legal-hold", "retention"], &[]),
         O::CopyObject | O::RenameObject => {
             (&["partNumber", "versionId", "acl", "tagging", "legal-hold", "retention"], &[])
         }

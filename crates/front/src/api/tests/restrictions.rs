@@ -50,8 +50,8 @@ async fn a_header_that_the_operation_would_drop_is_refused() {
         ("PUT", "/bkt/k?legalHold=ON", &[("x-amz-copy-source", "bkt/other")], 400),
         ("PUT", "/bkt/k", &[("x-amz-copy-source", "bkt/other"), ("x-amz-copy-source-version-id", "1")], 400),
         ("DELETE", "/bkt?Policy=1", &[], 400),
-        ("PUT", "/bkt/k?upload_id=1&part_number=1", &[], 400),
-        ("PUT", "/bkt/other?upload_id=1", &[], 200),
+        ("PUT", "/bkt/k?upload_id=1&part_number=1", &[("x-amz-copy-source", "bkt/other")], 400),
+        ("PUT", "/bkt/other?UploadId=1&PartNumber=1", &[], 200),
         ("PUT", "/bkt/k?versionid=1", &[("x-amz-copy-source", "bkt/other")], 400),
         ("DELETE", "/bkt/other", &[("x-amz-version-id", "")], 204),
     ] {
