@@ -1,13 +1,14 @@
 //! Conditions of a statement. A key without a value never matches, so a negated operator is true for it.
 
+mod acl;
 pub(super) mod date;
-mod grantees;
 mod key;
 mod kms_key;
 mod matcher;
 mod operator;
 mod value;
 
+use acl::NamedGrants;
 use kms_key::NamedKeys;
 use matcher::ValueMatcher;
 use operator::Comparison;
@@ -31,6 +32,7 @@ pub(super) struct Condition {
     if_exists: bool,
     matcher: ValueMatcher,
     kms_keys: NamedKeys,
+    grants: Option<NamedGrants>,
 }
 
 impl Condition {
@@ -38,8 +40,9 @@ impl Condition {
     pub fn parse(operator: &str, key: &str, values: &[String], variables: bool) -> Result<Self, PolicyError> {
         let Operator { quantifier, comparison, is_negated, if_exists } = Operator::parse(operator)?;
         let kms_keys = NamedKeys::of(key, comparison, values, variables);
+        let grants = NamedGrants::of(key, comparison, values, variables);
         let (key, matcher) = (ConditionKey::parse(key)?, ValueMatcher::new(comparison, values, variables)?);
-        Ok(Self { key, quantifier, is_negated, if_exists, matcher, kms_keys })
+        Ok(Self { key, quantifier, is_negated, if_exists, matcher, kms_keys, grants })
     }
 
     /// Returns whether the condition is true for a request.
@@ -49,12 +52,10 @@ impl Condition {
             return expected.contains(&values.is_null());
         }
         let restricts = (effect == Effect::Deny) != self.is_negated;
-        let is_met = |value| {
-            (self.matcher.matches(value, context)
-                || self.kms_keys.contains(value, restricts, context)
-                || grantees::matches(self.key.name(), value, &self.matcher, restricts, context))
-                != self.is_negated
-        };
+        if restricts && self.grants.as_ref().is_some_and(|named| named.is_requested(context)) {
+            return !self.is_negated;
+        }
+        let is_met = |value| self.matches(value, restricts, context) != self.is_negated;
         match (self.quantifier, &values) {
             // These operators check for missing values themselves, so `IfExists` changes nothing.
             (Some(Quantifier::All), _) => values.is_null() || values.as_slice().iter().all(is_met),
@@ -64,6 +65,14 @@ impl Condition {
             // AWS requires a quantifier for keys with several values, and does not define the result without
             // one. Here such a condition never allows a request, and can still deny one.
             (None, Values::Many(values)) => effect == Effect::Deny && values.iter().any(is_met),
+        }
+    }
+
+    fn matches(&self, value: &Value<'_>, restricts: bool, context: &EvaluationContext<'_>) -> bool {
+        let text_matches = self.matcher.matches(value, context);
+        match &self.grants {
+            Some(named) if !restricts => named.covers(value, text_matches, context),
+            _ => text_matches || self.kms_keys.contains(value, restricts, context),
         }
     }
 

@@ -169,31 +169,6 @@ async fn long_attributes_of_an_upload_count_for_its_completion_and_its_repetitio
 }
 
 #[actix_rt::test]
-async fn a_deny_of_a_grantee_covers_every_spelling_of_its_header() {
-    let server = Server::with_bucket().await;
-    server.send("DELETE", "/bkt?ownershipControls", &[], b"").await;
-    let (all, logs) = (
-        "http://acs.amazonaws.com/groups/global/AllUsers",
-        "uri=http://acs.amazonaws.com/groups/s3/LogDelivery",
-    );
-    let spellings = [format!("uri={all}"), format!("uri=\"{all}\""), format!("{logs}, URI = {all}")];
-    let put = async |grantees: &str| {
-        server.send("PUT", "/bkt/k", &[("x-amz-grant-read", grantees)], b"x").await.status
-    };
-    for (operator, named) in [
-        ("StringEquals", spellings[0].as_str()),
-        ("StringEquals", spellings[1].as_str()),
-        ("StringNotEquals", logs),
-    ] {
-        server.deny("s3:PutObject", "bkt/*", json!({ operator: { "s3:x-amz-grant-read": named } })).await;
-        for grantees in &spellings {
-            assert_eq!(put(grantees).await, 403, "{operator} {named}: {grantees}");
-        }
-        assert_eq!([put(logs).await, put(&logs.replace("uri=", "URI = ")).await], [200; 2]);
-    }
-}
-
-#[actix_rt::test]
 async fn an_append_keeps_no_attribute_that_is_set_while_its_body_is_read() {
     let server = Rc::new(Server::with_bucket().await);
     server.send("PUT", "/bkt/k", &[], b"x").await;

@@ -3,6 +3,7 @@
 
 mod access;
 mod accounts;
+mod acl_conditions;
 mod actors;
 mod addresses;
 mod buckets;

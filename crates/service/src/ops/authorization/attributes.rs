@@ -1,10 +1,12 @@
-//! Requests whose body sets an attribute of a version. Conditions read it there, as they read it in the headers of an upload.
+//! Requests whose body sets an attribute of a version, or an ACL. Conditions read it there, as they read it in the headers of an upload.
 
 use std::borrow::Cow;
 
 use super::Authorizer;
 use super::RequestedChange;
+use super::inherited::acl_headers;
 use super::required_permissions::required_permissions;
+use super::required_permissions::sets_acl;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::RequestContext;
@@ -12,6 +14,7 @@ use crate::ops::object::ObjectRef;
 use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
+use crate::s3::acl::Grant;
 use crate::s3::date;
 use crate::s3::encryption::KMS;
 use crate::s3::object_lock::Retention;
@@ -28,6 +31,8 @@ pub(in crate::ops) enum RequestedAttribute<'a> {
     Key(&'a str),
     /// The ETags that the source of a rename must have. `If-Match` is about its destination.
     SourceMatch(Option<&'a str>),
+    /// The headers that are equivalent to the document of an ACL.
+    Acl(&'a [(&'static str, String)]),
 }
 
 impl OperationContext<'_> {
@@ -63,6 +68,18 @@ impl OperationContext<'_> {
         Authorizer { service: self.service, context: &context, buckets: &buckets }
             .is_allowed(permission)
             .await
+    }
+
+    /// Authorizes the grants of PutObjectAcl or PutBucketAcl if they came in a document. `None` is the private ACL.
+    pub(in crate::ops) async fn authorize_acl(
+        &self,
+        acl: Option<&[Grant]>,
+        owner: &str,
+        bucket_owner: &str,
+    ) -> Result<(), Error> {
+        let Some(grants) = acl.filter(|_| !sets_acl(self.context.request)) else { return Ok(()) };
+        let headers = acl_headers(grants, owner, bucket_owner);
+        Box::pin(self.authorize_attribute(RequestedAttribute::Acl(&headers))).await
     }
 
     async fn authorize_attribute(&self, attribute: RequestedAttribute<'_>) -> Result<(), Error> {
@@ -103,6 +120,9 @@ impl RequestValues for WithAttribute<'_> {
             ("x-amz-server-side-encryption", A::Key(_)) => KMS.into(),
             ("x-amz-server-side-encryption-aws-kms-key-id", A::Key(id)) => id.into(),
             ("if-match", A::SourceMatch(tags)) => tags?.into(),
+            (_, A::Acl(headers)) if name == "x-amz-acl" || name.starts_with("x-amz-grant-") => {
+                headers.iter().find(|(known, _)| *known == name)?.1.as_str().into()
+            }
             _ if name.starts_with("x-amz-object-lock-") => return None,
             _ => self.request.header(name)?,
         })

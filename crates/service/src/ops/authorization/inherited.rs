@@ -177,26 +177,24 @@ fn encryption_headers(holder: &KeyHolder, default: Option<&KeyHolder>) -> Header
     }
 }
 
-/// Returns the headers of the grants. A canned ACL stands for its grants to the owners; those to groups appear in both forms.
-fn acl_headers(grants: &[Grant], owner: &str, bucket_owner: &str) -> Headers {
+/// Returns the canned ACL with these grants if there is one, else the headers of the grants.
+pub(super) fn acl_headers(grants: &[Grant], owner: &str, bucket_owner: &str) -> Headers {
     let is_equal =
         |other: Vec<Grant>| other.len() == grants.len() && other.iter().all(|grant| grants.contains(grant));
-    let canned = CANNED_ACLS.into_iter().find(|(_, canned)| is_equal(canned.grants(owner, bucket_owner)));
-    let listed =
-        || grants.iter().filter(|grant| canned.is_none() || matches!(grant.grantee, Grantee::Group(_)));
+    if let Some((name, _)) =
+        CANNED_ACLS.into_iter().find(|(_, canned)| is_equal(canned.grants(owner, bucket_owner)))
+    {
+        return vec![("x-amz-acl", name.to_owned())];
+    }
     let grantee = |grant: &Grant| match &grant.grantee {
         Grantee::Account(id) => format!("id={id}"),
         Grantee::Group(group) => format!("uri={}", group.uri()),
     };
     let header = |permission: Permission| {
-        let grantees = listed().filter(|grant| grant.permission == permission).map(grantee);
+        let grantees = grants.iter().filter(|grant| grant.permission == permission).map(grantee);
         (permission.header(), Vec::from_iter(grantees).join(","))
     };
-    Permission::ALL
-        .into_iter()
-        .map(header)
-        .chain(canned.map(|(name, _)| ("x-amz-acl", name.to_owned())))
-        .collect()
+    Permission::ALL.into_iter().map(header).filter(|(_, grantees)| !grantees.is_empty()).collect()
 }
 
 /// The request with headers for the attributes that it inherits.

@@ -111,7 +111,7 @@ pub(super) fn attribute_actions(request: &dyn RequestValues) -> impl Iterator<It
 }
 
 /// Returns whether the request sets an ACL. `private` is the default and needs no permission.
-fn sets_acl(request: &dyn RequestValues) -> bool {
+pub(super) fn sets_acl(request: &dyn RequestValues) -> bool {
     let canned = request.header("x-amz-acl").is_some_and(|acl| acl != "private");
     canned || Permission::ALL.iter().any(|permission| request.header(permission.header()).is_some())
 }

@@ -45,8 +45,11 @@ pub async fn get(call: &OperationContext<'_>, bucket: &BucketName) -> Result<Out
 pub async fn put(call: &OperationContext<'_>, bucket: &BucketName, new_acl: &NewAcl) -> Result<(), Error> {
     let row = call.bucket(bucket).await?;
     let access_control = call.service.access_control(&row).await?;
-    check_owner(new_acl, access_control.owner())?;
-    let acl = call.checked_acl(&access_control, &new_acl.acl, access_control.owner()).await?.map(BucketAcl);
+    let owner = access_control.owner();
+    check_owner(new_acl, owner)?;
+    let acl = call.checked_acl(&access_control, &new_acl.acl, owner).await?;
+    call.authorize_acl(acl.as_deref(), owner, owner).await?;
+    let acl = acl.map(BucketAcl);
     call.configure(bucket, |row| set_acl(row, acl.as_ref())).await
 }
 

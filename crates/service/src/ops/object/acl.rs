@@ -36,6 +36,7 @@ pub async fn put(
         let owner = access_control.owner_of(&object.record).to_owned();
         check_owner(new_acl, &owner)?;
         let acl = call.checked_acl(&access_control, &new_acl.acl, &owner).await?;
+        call.authorize_acl(acl.as_deref(), &owner, access_control.owner()).await?;
         // If ACLs are disabled, the request can only repeat that the bucket owner has full control. The
         // stored ACL is kept, and applies again if ACLs are enabled.
         if access_control.acls_enabled() {
