@@ -28,6 +28,20 @@ impl<'a> Query<'a> {
         Ok(Self { parameters, read: ReadMarks::default() })
     }
 
+    /// Reads `UploadId` and `PartNumber`, as the SDKs name their arguments, as the parameters of a part. AWS accepts such a
+    /// request, and as a PutObject it would replace the object with the part.
+    pub(super) fn normalize_part(&mut self) {
+        const SPELLINGS: [(&str, &str); 2] = [("UploadId", "uploadId"), ("PartNumber", "partNumber")];
+        if !SPELLINGS.iter().all(|(sent, meant)| self.peek(sent).is_some() && self.peek(meant).is_none()) {
+            return;
+        }
+        for (name, _) in &mut self.parameters {
+            if let Some((_, meant)) = SPELLINGS.into_iter().find(|(sent, _)| name == sent) {
+                *name = Cow::Borrowed(meant);
+            }
+        }
+    }
+
     /// Returns the value of `name`. The value is empty if the parameter was sent without one.
     pub fn get(&self, name: &str) -> Option<&str> {
         let mut numbered = self.parameters.iter().enumerate();

@@ -51,7 +51,10 @@ impl<'a> Request<'a> {
         raw_query: &'a str,
         headers: Vec<(&'a str, &'a [u8])>,
     ) -> Result<Self, Error> {
-        let query = Query::parse(raw_query)?;
+        let mut query = Query::parse(raw_query)?;
+        if method == "PUT" {
+            query.normalize_part();
+        }
         Ok(Self {
             method,
             path,

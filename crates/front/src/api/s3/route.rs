@@ -181,17 +181,18 @@ fn refuse_misspelt_parameter(operation: Operation, query: &Query<'_>) -> Result<
     use Operation as O;
     let (parameters, table): (&[&str], &[SubResource]) = match operation {
         O::DeleteBucket => (&[], BUCKET_SUB_RESOURCES),
-        O::DeleteObject => (&["versionId", "partNumber"], OBJECT_SUB_RESOURCES),
-        // AWS was recorded to accept an upload with `UploadId` and `PartNumber`.
-        O::PutObject => (&["acl", "tagging", "legal-hold", "retention"], &[]),
-        O::CopyObject | O::RenameObject => {
-            (&["partNumber", "versionId", "acl", "tagging", "legal-hold", "retention"], &[])
+        O::DeleteObject | O::CopyObject | O::RenameObject => {
+            (&["versionId", "partNumber"], OBJECT_SUB_RESOURCES)
         }
+        O::PutObject => (&["partNumber"], OBJECT_SUB_RESOURCES),
         _ if changes_version(operation) => (&["versionId"], &[]),
         _ => return Ok(()),
     };
+    let is_deletion = matches!(operation, O::DeleteBucket | O::DeleteObject);
+    // Applications add an `upload_id` of their own to URLs. Without a number, it names no part.
+    let narrows = |row: &&SubResource| is_deletion || row.put.is_some_and(|put| put != O::UploadPart);
     for (name, value) in query.parameters() {
-        let mut known = parameters.iter().copied().chain(table.iter().map(|row| row.name));
+        let mut known = parameters.iter().copied().chain(table.iter().filter(narrows).map(|row| row.name));
         if let Some(meant) =
             known.find(|known| letters(known).eq(letters(name)) && query.peek(known).is_none())
         {

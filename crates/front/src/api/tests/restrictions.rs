@@ -51,7 +51,10 @@ async fn a_header_that_the_operation_would_drop_is_refused() {
         ("PUT", "/bkt/k", &[("x-amz-copy-source", "bkt/other"), ("x-amz-copy-source-version-id", "1")], 400),
         ("DELETE", "/bkt?Policy=1", &[], 400),
         ("PUT", "/bkt/k?upload_id=1&part_number=1", &[("x-amz-copy-source", "bkt/other")], 400),
-        ("PUT", "/bkt/other?UploadId=1&PartNumber=1", &[], 200),
+        ("PUT", "/bkt/k?UploadId=1&PartNumber=1", &[], 404),
+        ("PUT", "/bkt/k?upload_id=1&part_number=1", &[], 400),
+        ("PUT", "/bkt/k?Encryption=1", &[], 400),
+        ("PUT", "/bkt/other?upload_id=1", &[], 200),
         ("PUT", "/bkt/k?versionid=1", &[("x-amz-copy-source", "bkt/other")], 400),
         ("DELETE", "/bkt/other", &[("x-amz-version-id", "")], 204),
     ] {
@@ -409,4 +412,15 @@ async fn a_version_id_that_would_be_dropped_destroys_nothing() {
         );
     }
     assert_eq!(server.send("GET", "/bkt/k", &[], b"").await.text(), "kept");
+}
+
+#[actix_rt::test]
+async fn a_part_with_capitalized_parameters_leaves_the_object_unchanged() {
+    let server = Server::with_bucket().await;
+    server.send("PUT", "/bkt/k", &[], b"first").await;
+    let (upload, _) = server.upload_of_one_part(&[], &[]).await;
+    let part = format!("{}&PartNumber=2", upload.replace("uploadId", "UploadId"));
+    assert_eq!(server.presigned("PUT", &part, &[], b"part").await.status, 200);
+    assert!(server.send("GET", &upload, &[], b"").await.text().contains("<PartNumber>2</PartNumber>"));
+    assert_eq!(server.send("GET", "/bkt/k", &[], b"").await.text(), "first");
 }
