@@ -57,6 +57,7 @@ async fn a_header_that_the_operation_would_drop_is_refused() {
         ("PUT", "/bkt/other?upload_id=1", &[], 200),
         ("PUT", "/bkt/k?versionid=1", &[("x-amz-copy-source", "bkt/other")], 400),
         ("DELETE", "/bkt/other", &[("x-amz-version-id", "")], 204),
+        ("DELETE", "/bkt/other", &[("x-amz-version-id", "null")], 204),
     ] {
         assert_eq!(server.send(method, uri, headers, b"").await.status, status, "{uri} {headers:?}");
     }
@@ -423,4 +424,21 @@ async fn a_part_with_capitalized_parameters_leaves_the_object_unchanged() {
     assert_eq!(server.presigned("PUT", &part, &[], b"part").await.status, 200);
     assert!(server.send("GET", &upload, &[], b"").await.text().contains("<PartNumber>2</PartNumber>"));
     assert_eq!(server.send("GET", "/bkt/k", &[], b"").await.text(), "first");
+}
+
+#[actix_rt::test]
+async fn a_copy_or_a_rename_uses_no_other_version_than_its_header_names() {
+    let server = Server::new();
+    server.send("PUT", "/bkt", &[("x-amz-bucket-object-lock-enabled", "true")], b"").await;
+    let old = server.send("PUT", "/bkt/k", &[], b"old").await;
+    let current = server.send("PUT", "/bkt/k", &[], b"current").await;
+    for (uri, source) in [
+        ("/bkt/copy", ("x-amz-copy-source", "bkt/k")),
+        ("/bkt/new?renameObject", ("x-amz-rename-source", "k")),
+    ] {
+        for (written, status) in [(&old, 400), (&current, 200)] {
+            let version = ("x-amz-version-id", written.header("x-amz-version-id").unwrap());
+            assert_eq!(server.send("PUT", uri, &[source, version], b"").await.status, status, "{uri}");
+        }
+    }
 }

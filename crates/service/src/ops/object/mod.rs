@@ -423,6 +423,12 @@ impl OperationContext<'_> {
         conditions: &Conditions,
         source: &ObjectHead,
     ) -> Result<(), Error> {
+        // Clients send the headers of a HEAD back. Any other id means that the client expects another version.
+        let named = self.context.request.header("x-amz-version-id").filter(|id| !id.is_empty());
+        if named.is_some_and(|id| id.parse().ok() != Some(source.version)) {
+            let message = "x-amz-version-id is not the version of the source. To copy a version, add ?versionId= to x-amz-copy-source.";
+            return Err(Error::with(ErrorCode::InvalidRequest, message));
+        }
         conditions
             .at(|| self.service.clock.now())
             .copy_source(&source.etag, source.modified)

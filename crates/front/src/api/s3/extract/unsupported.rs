@@ -101,6 +101,13 @@ fn refuse_misplaced(request: &Request<'_>, operation: Operation, name: &str) -> 
 fn names_ignored_version(request: &Request<'_>, operation: Operation, name: &str) -> Result<bool, Error> {
     let is_given = || request.bytes(name).is_some_and(|id| !id.is_empty());
     Ok(match name {
+        // This deletes the null version or adds a delete marker, and so removes no other version.
+        "x-amz-version-id"
+            if operation == Operation::DeleteObject
+                && request.bytes(name).is_some_and(|id| id == b"null") =>
+        {
+            false
+        }
         "x-amz-version-id" => {
             is_given() && changes_version(operation) && request.query.peek("versionId").is_none()
         }
