@@ -51,9 +51,11 @@ impl NamedGrants {
             grants.iter().filter(move |grant| confers(grant, permission)).map(|(grantee, _)| grantee)
         };
         let is_granted = |canned| {
-            let needed = grants_to_groups(canned);
-            !needed.is_empty()
-                && needed.iter().all(|(group, permission)| holders(*permission).any(|holder| holder == group))
+            // `public-read-write` differs from `public-read` by its write permission, so that grant stands for it.
+            let widest = grants_to_groups(canned)
+                .into_iter()
+                .max_by_key(|(_, permission)| *permission == Permission::Write);
+            widest.is_some_and(|(group, permission)| holders(permission).any(|holder| *holder == group))
         };
         match self.permission {
             Some(permission) => holders(permission).any(|grantee| is_named(&self.values, grantee, context)),
@@ -78,11 +80,11 @@ impl NamedGrants {
     }
 }
 
-/// Returns whether a grant counts for a permission. Full control for an account counts only as such, because nearly every ACL
-/// has it for the owner.
+/// Returns whether a grant counts for a permission. A group that may change the ACL can give itself all. Full control for an
+/// account counts only as such, because nearly every ACL has it for the owner.
 fn confers((grantee, granted): &(RequestedGrantee, Permission), permission: Permission) -> bool {
     match grantee {
-        RequestedGrantee::Group(_) => granted.includes(permission),
+        RequestedGrantee::Group(_) => granted.includes(permission) || *granted == Permission::WriteAcp,
         _ => *granted == permission,
     }
 }

@@ -14,12 +14,18 @@ async fn server_with_acls() -> Server {
     server
 }
 
-fn document_with_reader(group: &str) -> String {
-    let grant = format!(
-        "<Grantee><URI>http://acs.amazonaws.com/groups/{group}</URI></Grantee><Permission>READ</Permission>"
-    );
+/// Returns the document of an ACL with full control for the owner and one more grant.
+fn document(grantee: &str, permission: &str) -> String {
+    let grants = [(OWNER, "FULL_CONTROL"), (grantee, permission)].map(|(grantee, permission)| {
+        let (kind, name) = grantee.split_once('=').unwrap();
+        format!(
+            "<Grant><Grantee><{0}>{name}</{0}></Grantee><Permission>{permission}</Permission></Grant>",
+            kind.to_uppercase()
+        )
+    });
     format!(
-        "<AccessControlPolicy><AccessControlList><Grant>{grant}</Grant></AccessControlList></AccessControlPolicy>"
+        "<AccessControlPolicy><AccessControlList>{}</AccessControlList></AccessControlPolicy>",
+        grants.concat()
     )
 }
 
@@ -92,9 +98,9 @@ async fn a_deny_of_public_reads_covers_every_notation() {
                     "{condition} {header:?}"
                 );
             }
-            for (group, status) in [("global/AllUsers", 403), ("s3/LogDelivery", 200)] {
-                let reply = server.send("PUT", &uri, &[], document_with_reader(group).as_bytes()).await;
-                assert_eq!(reply.status, status, "{condition} {uri} {group}");
+            for (grantee, status) in [(EVERYONE, 403), (OWNER, 200)] {
+                let reply = server.send("PUT", &uri, &[], document(grantee, "READ").as_bytes()).await;
+                assert_eq!(reply.status, status, "{condition} {uri} {grantee}");
             }
         }
     }
@@ -112,5 +118,23 @@ async fn a_deny_of_all_grant_headers_allows_a_canned_acl() {
         ] {
             assert_eq!(server.send("PUT", uri, &[header], b"").await.status, status, "{operator} {header:?}");
         }
+    }
+}
+
+#[actix_rt::test]
+async fn a_document_is_authorized_with_its_grants_to_others() {
+    let server = server_with_acls().await;
+    let any_reader = json!({ "Null": { "s3:x-amz-grant-read": "false" } });
+    let public_writes = json!({ "StringEquals": { "s3:x-amz-acl": "public-read-write" } });
+    for (condition, grantee, permission, status) in [
+        (&any_reader, EVERYONE, "READ", 403),
+        (&any_reader, OWNER, "READ", 200),
+        (&public_writes, EVERYONE, "WRITE", 403),
+        (&public_writes, EVERYONE, "WRITE_ACP", 403),
+        (&public_writes, EVERYONE, "READ", 200),
+    ] {
+        server.deny("s3:PutBucketAcl", "bkt", condition.clone()).await;
+        let reply = server.send("PUT", "/bkt?acl", &[], document(grantee, permission).as_bytes()).await;
+        assert_eq!(reply.status, status, "{condition} {grantee} {permission}");
     }
 }

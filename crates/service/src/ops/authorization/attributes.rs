@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use super::Authorizer;
 use super::RequestedChange;
-use super::inherited::acl_headers;
+use super::acl_headers;
 use super::required_permissions::required_permissions;
 use super::required_permissions::sets_acl;
 use crate::ops::Error;
@@ -78,7 +78,7 @@ impl OperationContext<'_> {
         bucket_owner: &str,
     ) -> Result<(), Error> {
         let Some(grants) = acl.filter(|_| !sets_acl(self.context.request)) else { return Ok(()) };
-        let headers = acl_headers(grants, owner, bucket_owner);
+        let headers = acl_headers::of_document(grants, owner, bucket_owner);
         Box::pin(self.authorize_attribute(RequestedAttribute::Acl(&headers))).await
     }
 

@@ -7,6 +7,7 @@ use std::borrow::Cow;
 
 use super::Authorizer;
 use super::RequestedChange;
+use super::acl_headers;
 use super::bucket_access::BucketAccessControl;
 use super::required_permissions::attribute_actions;
 use super::upload_headers::tagging_header;
@@ -18,10 +19,6 @@ use crate::policy;
 use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
-use crate::s3::acl::CANNED_ACLS;
-use crate::s3::acl::Grant;
-use crate::s3::acl::Grantee;
-use crate::s3::acl::Permission;
 use crate::s3::date;
 use crate::s3::encryption::AES256;
 use crate::s3::encryption::KMS;
@@ -132,7 +129,7 @@ impl Authorizer<'_> {
         if inheritance == Inheritance::All {
             headers.extend(self.lock_headers(access, body)?);
             if let Some(grants) = body.acl.as_ref().filter(|_| access.acls_enabled()) {
-                headers.extend(acl_headers(grants, &head.owner, access.owner()));
+                headers.extend(acl_headers::of_upload(grants, &head.owner, access.owner()));
             }
         }
         headers.retain(|(_, value)| !value.is_empty());
@@ -175,26 +172,6 @@ fn encryption_headers(holder: &KeyHolder, default: Option<&KeyHolder>) -> Header
             vec![(METHOD, KMS.to_owned()), ("x-amz-server-side-encryption-aws-kms-key-id", key_id.clone())]
         }
     }
-}
-
-/// Returns the canned ACL with these grants if there is one, else the headers of the grants.
-pub(super) fn acl_headers(grants: &[Grant], owner: &str, bucket_owner: &str) -> Headers {
-    let is_equal =
-        |other: Vec<Grant>| other.len() == grants.len() && other.iter().all(|grant| grants.contains(grant));
-    if let Some((name, _)) =
-        CANNED_ACLS.into_iter().find(|(_, canned)| is_equal(canned.grants(owner, bucket_owner)))
-    {
-        return vec![("x-amz-acl", name.to_owned())];
-    }
-    let grantee = |grant: &Grant| match &grant.grantee {
-        Grantee::Account(id) => format!("id={id}"),
-        Grantee::Group(group) => format!("uri={}", group.uri()),
-    };
-    let header = |permission: Permission| {
-        let grantees = grants.iter().filter(|grant| grant.permission == permission).map(grantee);
-        (permission.header(), Vec::from_iter(grantees).join(","))
-    };
-    Permission::ALL.into_iter().map(header).filter(|(_, grantees)| !grantees.is_empty()).collect()
 }
 
 /// The request with headers for the attributes that it inherits.

@@ -5,6 +5,7 @@
 //! decides, and returns an [`Authorized`] as proof.
 
 pub(super) mod account_access_cache;
+mod acl_headers;
 pub(super) mod attributes;
 pub(super) mod bucket_access;
 pub(super) mod bucket_access_cache;
