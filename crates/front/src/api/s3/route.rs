@@ -5,6 +5,7 @@
 //! is decoded once, byte for byte, and the same key is authorized and stored. `//`, `.` and `..` are ordinary
 //! parts of a key; they are never resolved.
 
+use crate::base::UploadId;
 use crate::gateway::query::Query;
 use crate::gateway::query::decoded;
 use crate::s3::error::Error;
@@ -189,9 +190,13 @@ fn refuse_misspelt_parameter(operation: Operation, query: &Query<'_>) -> Result<
         _ => return Ok(()),
     };
     let is_deletion = matches!(operation, O::DeleteBucket | O::DeleteObject);
-    // Applications add an `upload_id` of their own to URLs. Without a number, it names no part.
-    let narrows = |row: &&SubResource| is_deletion || row.put.is_some_and(|put| put != O::UploadPart);
     for (name, value) in query.parameters() {
+        let narrows = |row: &&SubResource| match row.put {
+            _ if is_deletion => true,
+            // Applications add an `upload_id` of their own to URLs.
+            Some(O::UploadPart) => value.parse::<UploadId>().is_ok(),
+            put => put.is_some(),
+        };
         let mut known = parameters.iter().copied().chain(table.iter().filter(narrows).map(|row| row.name));
         if let Some(meant) =
             known.find(|known| letters(known).eq(letters(name)) && query.peek(known).is_none())
@@ -207,7 +212,7 @@ fn refuse_misspelt_parameter(operation: Operation, query: &Query<'_>) -> Result<
 }
 
 /// Returns whether an operation changes the versions that it names, or else the current ones.
-pub(super) const fn changes_version(operation: Operation) -> bool {
+const fn changes_version(operation: Operation) -> bool {
     use Operation as O;
     matches!(
         operation,

@@ -43,6 +43,8 @@ async fn a_header_that_the_operation_would_drop_is_refused() {
         ("DELETE", "/bkt/k?partNumber=1", &[], 400),
         ("DELETE", "/bkt/k", &[("x-amz-version-id", "1")], 400),
         ("DELETE", "/bkt/k?versionid=1", &[], 400),
+        ("DELETE", "/bkt/k?versionId=null", &[("x-amz-version-id", "1")], 400),
+        ("DELETE", "/bkt/k?tagging", &[("x-amz-version-id", "1")], 400),
         ("DELETE", "/bkt/k?tagging&version-id=1", &[], 400),
         ("DELETE", "/bkt/k?UploadId=1", &[], 400),
         ("DELETE", "/bkt/k?amp%3BversionId=1", &[], 400),
@@ -420,25 +422,28 @@ async fn a_part_with_capitalized_parameters_leaves_the_object_unchanged() {
     let server = Server::with_bucket().await;
     server.send("PUT", "/bkt/k", &[], b"first").await;
     let (upload, _) = server.upload_of_one_part(&[], &[]).await;
-    let part = format!("{}&PartNumber=2", upload.replace("uploadId", "UploadId"));
+    let misspelt = upload.replace("uploadId", "UploadId");
+    assert_eq!(server.send("PUT", &misspelt, &[], b"part").await.status, 400);
+    let part = format!("{misspelt}&PartNumber=2");
     assert_eq!(server.presigned("PUT", &part, &[], b"part").await.status, 200);
     assert!(server.send("GET", &upload, &[], b"").await.text().contains("<PartNumber>2</PartNumber>"));
     assert_eq!(server.send("GET", "/bkt/k", &[], b"").await.text(), "first");
 }
 
 #[actix_rt::test]
-async fn a_copy_or_a_rename_uses_no_other_version_than_its_header_names() {
+async fn a_change_uses_no_other_version_than_its_header_names() {
     let server = Server::new();
     server.send("PUT", "/bkt", &[("x-amz-bucket-object-lock-enabled", "true")], b"").await;
     let old = server.send("PUT", "/bkt/k", &[], b"old").await;
     let current = server.send("PUT", "/bkt/k", &[], b"current").await;
-    for (uri, source) in [
+    for (uri, header) in [
+        ("/bkt/k?acl", ("x-amz-acl", "private")),
         ("/bkt/copy", ("x-amz-copy-source", "bkt/k")),
         ("/bkt/new?renameObject", ("x-amz-rename-source", "k")),
     ] {
         for (written, status) in [(&old, 400), (&current, 200)] {
             let version = ("x-amz-version-id", written.header("x-amz-version-id").unwrap());
-            assert_eq!(server.send("PUT", uri, &[source, version], b"").await.status, status, "{uri}");
+            assert_eq!(server.send("PUT", uri, &[header, version], b"").await.status, status, "{uri}");
         }
     }
 }

@@ -57,9 +57,9 @@ pub(in crate::ops) async fn open(
     let length = response.header("content-length").and_then(|length| length.parse().ok());
     let length = length.ok_or_else(|| old_server.unreadable("it has sent an object without its length"))?;
     let object = metadata(&response, length);
-    let head = &object.head;
-    call.check_source_conditions(&source.conditions, head)?;
     let version = response.header("x-amz-version-id").and_then(|version| version.parse().ok());
+    let head = ObjectHead { version: version.unwrap_or(VersionId::NULL), ..object.head.clone() };
+    call.check_source_conditions(&source.conditions, &head)?;
     Ok(Source { object, version, content: Content { length, body: response.body } })
 }
 

@@ -394,6 +394,7 @@ impl OperationContext<'_> {
     ) -> Result<Option<VersionId>, Error> {
         for _ in 0..UPDATE_ATTEMPTS_MAX {
             let (bucket, object) = self.object(name).await?;
+            self.check_version_header(object.record.head.version)?;
             let mut updated = object.clone();
             change(&bucket, &mut updated).await?;
             let cause = self.cause();
@@ -417,18 +418,25 @@ impl OperationContext<'_> {
         Ok((bucket, object))
     }
 
+    /// Refuses a request whose `x-amz-version-id` names another version than it uses. An equal id is harmless: clients send
+    /// the headers of a HEAD back.
+    fn check_version_header(&self, used: VersionId) -> Result<(), Error> {
+        let named = self.context.request.header("x-amz-version-id").filter(|id| !id.is_empty());
+        let message =
+            "x-amz-version-id is a header of replies. Name a version with ?versionId= after its key.";
+        match named.is_none_or(|id| id.parse().ok() == Some(used)) {
+            true => Ok(()),
+            false => Err(Error::with(ErrorCode::InvalidRequest, message)),
+        }
+    }
+
     /// Checks the conditions on the source of a copy or rename.
     pub(super) fn check_source_conditions(
         &self,
         conditions: &Conditions,
         source: &ObjectHead,
     ) -> Result<(), Error> {
-        // Clients send the headers of a HEAD back. Any other id means that the client expects another version.
-        let named = self.context.request.header("x-amz-version-id").filter(|id| !id.is_empty());
-        if named.is_some_and(|id| id.parse().ok() != Some(source.version)) {
-            let message = "x-amz-version-id is not the version of the source. To copy a version, add ?versionId= to x-amz-copy-source.";
-            return Err(Error::with(ErrorCode::InvalidRequest, message));
-        }
+        self.check_version_header(source.version)?;
         conditions
             .at(|| self.service.clock.now())
             .copy_source(&source.etag, source.modified)

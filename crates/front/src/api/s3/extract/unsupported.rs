@@ -4,7 +4,6 @@ use std::num::IntErrorKind;
 
 use super::not_implemented;
 use crate::api::minio::extensions;
-use crate::api::s3::route::changes_version;
 use crate::gateway::request::Request;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
@@ -97,19 +96,16 @@ fn refuse_misplaced(request: &Request<'_>, operation: Operation, name: &str) -> 
     }
 }
 
-/// Returns whether a header names a version, although the request would change or copy the current one.
+/// Returns whether a header names another version than the request would use. The operations that load their version, such as
+/// a copy or a change of tags, compare `x-amz-version-id` with it themselves.
 fn names_ignored_version(request: &Request<'_>, operation: Operation, name: &str) -> Result<bool, Error> {
+    use Operation as O;
     let is_given = || request.bytes(name).is_some_and(|id| !id.is_empty());
     Ok(match name {
-        // This deletes the null version or adds a delete marker, and so removes no other version.
-        "x-amz-version-id"
-            if operation == Operation::DeleteObject
-                && request.bytes(name).is_some_and(|id| id == b"null") =>
-        {
-            false
-        }
-        "x-amz-version-id" => {
-            is_given() && changes_version(operation) && request.query.peek("versionId").is_none()
+        "x-amz-version-id" if matches!(operation, O::DeleteObject | O::DeleteObjects | O::RestoreObject) => {
+            // A deletion without an id can remove only the null version.
+            is_given()
+                && request.bytes(name) != Some(request.query.peek("versionId").unwrap_or("null").as_bytes())
         }
         "x-amz-copy-source-version-id" => {
             is_given()
