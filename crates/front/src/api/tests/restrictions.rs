@@ -447,3 +447,15 @@ async fn a_change_uses_no_other_version_than_its_header_names() {
         }
     }
 }
+
+#[actix_rt::test]
+async fn the_header_null_names_a_version_that_was_written_during_a_suspension() {
+    let server = Server::with_bucket().await;
+    let suspended = b"<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>";
+    assert_eq!(server.send("PUT", "/bkt?versioning", &[], suspended).await.status, 200);
+    server.send("PUT", "/bkt/k", &[], b"x").await;
+    assert_eq!(
+        server.send("DELETE", "/bkt/k?tagging", &[("x-amz-version-id", "null")], b"").await.status,
+        204
+    );
+}

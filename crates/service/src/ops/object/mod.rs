@@ -424,7 +424,7 @@ impl OperationContext<'_> {
         let named = self.context.request.header("x-amz-version-id").filter(|id| !id.is_empty());
         let message =
             "x-amz-version-id is a header of replies. Name a version with ?versionId= after its key.";
-        match named.is_none_or(|id| id.parse().ok() == Some(used)) {
+        match named.is_none_or(|id| id == used.to_string()) {
             true => Ok(()),
             false => Err(Error::with(ErrorCode::InvalidRequest, message)),
         }
