@@ -5,16 +5,16 @@ use crate::s3::acl::Grant;
 use crate::s3::acl::Grantee;
 use crate::s3::acl::Permission;
 
-type Header = (&'static str, String);
+type AclHeader = (&'static str, String);
 
 /// Returns the headers of an upload with these grants: the canned ACL if there is one, else the grants.
-pub(super) fn of_upload(grants: &[Grant], owner: &str, bucket_owner: &str) -> Vec<Header> {
+pub(super) fn of_upload(grants: &[Grant], owner: &str, bucket_owner: &str) -> Vec<AclHeader> {
     canned(grants, owner, bucket_owner).map_or_else(|| listed(grants), |header| vec![header])
 }
 
 /// Returns the headers for a document: its grants to others than the owners, and the canned ACL that it equals. Empty if it
 /// names only the owners.
-pub(super) fn of_document(grants: &[Grant], owner: &str, bucket_owner: &str) -> Vec<Header> {
+pub(super) fn of_document(grants: &[Grant], owner: &str, bucket_owner: &str) -> Vec<AclHeader> {
     let is_to_owner =
         |grant: &Grant| matches!(&grant.grantee, Grantee::Account(id) if id == owner || id == bucket_owner);
     let mut headers = listed(&Vec::from_iter(grants.iter().filter(|grant| !is_to_owner(grant)).cloned()));
@@ -24,7 +24,7 @@ pub(super) fn of_document(grants: &[Grant], owner: &str, bucket_owner: &str) -> 
     headers
 }
 
-fn canned(grants: &[Grant], owner: &str, bucket_owner: &str) -> Option<Header> {
+fn canned(grants: &[Grant], owner: &str, bucket_owner: &str) -> Option<AclHeader> {
     let is_equal =
         |other: Vec<Grant>| other.len() == grants.len() && other.iter().all(|grant| grants.contains(grant));
     let (name, _) =
@@ -32,7 +32,7 @@ fn canned(grants: &[Grant], owner: &str, bucket_owner: &str) -> Option<Header> {
     Some(("x-amz-acl", name.to_owned()))
 }
 
-fn listed(grants: &[Grant]) -> Vec<Header> {
+fn listed(grants: &[Grant]) -> Vec<AclHeader> {
     let grantee = |grant: &Grant| match &grant.grantee {
         Grantee::Account(id) => format!("id={id}"),
         Grantee::Group(group) => format!("uri={}", group.uri()),
