@@ -92,7 +92,7 @@ kinds! {
     BlobShort Degraded "a blob with too few valid copies or shards that is queued for repair",
         "the repair job makes the missing copies";
     BlobShortUnknown Degraded "a blob with too few valid copies or shards that is not queued for repair",
-        "the next census or scrub finds it, and the repair job makes the missing copies; after a change of the parity, start the job recode";
+        "the census after the next start finds it, and the repair job makes the missing copies; after a change of the parity, start the job recode";
     CopyBad Degraded "a damaged or unreadable copy",
         "the next scrub or read finds it, and the repair job replaces it from a valid copy";
     CopiesDiffer Degraded "valid copies of a blob with different content",

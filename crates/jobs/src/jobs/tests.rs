@@ -192,6 +192,26 @@ async fn scrub_finds_and_repair_fixes_every_flipped_bit() {
     assert!(found.bytes > payload, "the scrub also reads the metadata");
 }
 
+#[tokio::test]
+async fn a_requested_scrub_finds_deleted_copies() {
+    let fixture = Fixture::new(2, 2);
+    let bucket = fixture.bucket("bucket").await;
+    fixture.put(&bucket, "key", &body(1, LARGE)).await;
+    let control = |name| JobControl::new(name, 0, Arc::default(), Arc::new(SystemClock));
+    let (of_scrub, of_rebalance) = (control("scrub"), control("rebalance"));
+    let mut scrub =
+        ScrubJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock), Duration::from_secs(3600));
+    let mut rebalance = RebalanceJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock));
+    steps_until_idle(&mut rebalance, &of_rebalance).await;
+    unlink(&fixture.files()[0].1);
+    steps_until_idle(&mut rebalance, &of_rebalance).await;
+    assert!(fixture.repairs().is_empty(), "no census is due");
+    of_scrub.command(Command::Start);
+    steps_until_idle(&mut scrub, &of_scrub).await;
+    steps_until_idle(&mut rebalance, &of_rebalance).await;
+    assert_eq!(fixture.repairs().len(), 1);
+}
+
 /// A scrub continues after a restart.
 #[tokio::test]
 async fn a_scrub_continues_after_a_restart() {

@@ -96,6 +96,8 @@ impl ScrubJob {
 
     async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
         if control.take_request() {
+            // A pass reads the files that exist, and only a census finds missing ones. Scheduled passes rely on the daily census.
+            self.store.maintenance().request_census();
             self.pass = None;
             self.begin(control);
         } else if self.pass.is_none() && self.is_due() {
