@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use crate::base::Lineage;
 use crate::base::SignatureInfo;
 use crate::base::Timestamp;
+use crate::s3::acl::GranteeAccount;
 
 /// Headers and query parameters of a request. Condition keys that the server derives are not read from here,
 /// so a request cannot set them.
@@ -23,6 +24,11 @@ pub trait RequestValues {
     #[doc(hidden)]
     fn endpoint(&self) -> Option<RequestEndpoint<'_>> {
         None
+    }
+    /// Returns the accounts in the grant headers. Only the view that is passed to the policies needs them.
+    #[doc(hidden)]
+    fn grantees(&self) -> &[GranteeAccount] {
+        &[]
     }
 }
 

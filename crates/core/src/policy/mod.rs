@@ -36,6 +36,7 @@ pub use authorized::Denied;
 pub use authorized::authorize;
 pub use authorized::authorize_one;
 pub use authorized::defer_authorization;
+pub use condition::requested_grants;
 pub use condition_context::ConditionContext;
 pub use condition_context::NoRequestValues;
 pub use condition_context::RequestEndpoint;

@@ -120,6 +120,23 @@ impl Grant {
     }
 }
 
+/// Returns the `x-amz-grant-…` headers of a request for these grants. Grants to `owners` are left out, because nearly every
+/// stored ACL has one.
+pub fn grant_headers(grants: &[Grant], owners: &[&str]) -> Vec<(&'static str, String)> {
+    let grantee = |grant: &Grant| match &grant.grantee {
+        Grantee::Account(id) => format!("id={id}"),
+        Grantee::Group(group) => format!("uri={}", group.uri()),
+    };
+    let is_to_other =
+        |grant: &&Grant| !matches!(&grant.grantee, Grantee::Account(id) if owners.contains(&id.as_str()));
+    let header = |permission: Permission| {
+        let grantees =
+            grants.iter().filter(is_to_other).filter(|grant| grant.permission == permission).map(grantee);
+        (permission.header(), Vec::from_iter(grantees).join(","))
+    };
+    Permission::ALL.into_iter().map(header).filter(|(_, grantees)| !grantees.is_empty()).collect()
+}
+
 /// A canned ACL: `x-amz-acl`. `aws-exec-read` is missing, because this server has no EC2.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CannedAcl {
@@ -189,6 +206,27 @@ pub enum RequestedGrantee {
     Email(String),
     /// A group.
     Group(GranteeGroup),
+}
+
+/// An account that gets a grant, as conditions see it.
+#[derive(Debug, Clone)]
+pub struct GranteeAccount {
+    /// Every name by which an ACL can identify the account.
+    pub names: Vec<RequestedGrantee>,
+    /// `true` if the account owns the bucket, or the object that the ACL is for.
+    pub is_owner: bool,
+}
+
+impl GranteeAccount {
+    /// Returns whether a grantee identifies this account.
+    pub fn has_name(&self, grantee: &RequestedGrantee) -> bool {
+        self.names.iter().any(|name| match (name, grantee) {
+            (RequestedGrantee::Email(known), RequestedGrantee::Email(given)) => {
+                known.eq_ignore_ascii_case(given)
+            }
+            _ => name == grantee,
+        })
+    }
 }
 
 /// The access control list is invalid. The messages are those of AWS.

@@ -39,7 +39,7 @@ pub struct AccessLogJob {
     entropy: Arc<dyn Entropy>,
     /// Maximum time that a record waits in memory.
     interval: LiveSetting<Duration>,
-    /// The buckets whose last log was discarded, with the reason.
+    /// The buckets whose last log was discarded or did not get its grants, with the reason.
     refusals: parking_lot::Mutex<BTreeMap<BucketName, String>>,
     /// Number of records that found no room in memory since an operator last started the job.
     lost: AtomicU64,
@@ -130,6 +130,14 @@ impl AccessLogJob {
         };
         match self.writer.write_report(report).await? {
             ReportOutcome::Written => self.refusals.lock().remove(&name),
+            ReportOutcome::WrittenWithoutGrants => {
+                let refusal = format!(
+                    "a log of the bucket {} is private, because the target {:?} forbids its grants: remove them with PutBucketLogging",
+                    source.name, logging.bucket
+                );
+                tracing::warn!(bucket = source.name, "{refusal}");
+                self.refusals.lock().insert(name, refusal)
+            }
             ReportOutcome::Refused(reason) => self
                 .refusals
                 .lock()

@@ -6,7 +6,10 @@ use crate::jobs::Command;
 use crate::meta::records;
 use crate::meta::records::BucketPolicy;
 use crate::s3::acl::CannedAcl;
+use crate::s3::acl::Grant;
+use crate::s3::acl::Permission;
 use crate::s3::logging::Logging;
+use crate::s3::name::ObjectKey;
 use crate::store::ListQuery;
 use crate::store::fixture::Fixture;
 use crate::sys::clock::SystemClock;
@@ -20,6 +23,11 @@ const POLICY: &str = r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","
 /// Writes an access log of the bucket `pics` to the bucket `logs`, which `change` has configured. Returns the
 /// keys in `logs`.
 async fn logged(change: impl Fn(&mut records::Bucket)) -> Vec<String> {
+    logged_with(&[], change).await.0
+}
+
+/// The same for a log with grants. Also returns whether its object has an ACL.
+async fn logged_with(grants: &[Grant], change: impl Fn(&mut records::Bucket)) -> (Vec<String>, bool) {
     let fixture = Fixture::new(1, 1);
     let store = &fixture.store;
     for name in ["pics", "logs"] {
@@ -35,7 +43,7 @@ async fn logged(change: impl Fn(&mut records::Bucket)) -> Vec<String> {
             "pics" => bucket.configure(&BucketLogging(Logging {
                 bucket: "logs".to_owned(),
                 prefix: "web/".to_owned(),
-                grants: Vec::new(),
+                grants: grants.to_vec(),
                 format: None,
             })),
             _ => change(&mut bucket),
@@ -54,7 +62,13 @@ async fn logged(change: impl Fn(&mut records::Bucket)) -> Vec<String> {
     let logs = store.buckets().get(&BucketName::new("logs").unwrap()).await.unwrap().unwrap();
     let page =
         store.objects().list(logs.record.id, ListQuery { limit: 10, ..ListQuery::default() }).await.unwrap();
-    assert_eq!(job.current_refusal().await.unwrap().is_some(), page.items.is_empty());
+    let mut has_acl = false;
+    for item in &page.items {
+        let object = store.objects().get(logs.record.id, &ObjectKey::new(item.name()).unwrap()).await;
+        has_acl |= object.unwrap().unwrap().record.body.acl.is_some();
+    }
+    let lacks_grants = !grants.is_empty() && !has_acl;
+    assert_eq!(job.current_refusal().await.unwrap().is_some(), page.items.is_empty() || lacks_grants);
     let pics = store.buckets().get(&BucketName::new("pics").unwrap()).await.unwrap().unwrap();
     let stop_logging = |row: &mut records::Bucket| {
         row.forget::<BucketLogging>();
@@ -62,7 +76,7 @@ async fn logged(change: impl Fn(&mut records::Bucket)) -> Vec<String> {
     };
     store.buckets().change(&pics, stop_logging).await.unwrap();
     assert_eq!(job.current_refusal().await.unwrap(), None);
-    page.items.iter().map(|item| item.name().to_owned()).collect()
+    (page.items.iter().map(|item| item.name().to_owned()).collect(), has_acl)
 }
 
 #[tokio::test]
@@ -115,4 +129,34 @@ async fn lost_records_fail_the_job_until_an_operator_starts_it() {
     control.command(Command::Start);
     job.step(&control).await.unwrap();
     assert_eq!(control.status().last_error, None);
+}
+
+#[tokio::test]
+async fn a_log_gets_no_grants_that_its_target_forbids() {
+    const DENY: &str = r#"{"Statement":[{"Effect":"Deny","Principal":"*","Action":"s3:PutObjectAcl",
+        "Resource":"arn:aws:s3:::logs/*","Condition":CONDITION}]}"#;
+    let owner = MAIN_CANONICAL_ID;
+    let (public, named) =
+        (CannedAcl::PublicRead.grants(owner, owner), vec![Grant::account("other", Permission::FullControl)]);
+    let reader = |grantee| format!(r#"{{"StringLike":{{"s3:x-amz-grant-read":"{grantee}"}}}}"#);
+    let not_canned = r#"{"StringNotEquals":{"s3:x-amz-acl":"bucket-owner-full-control"}}"#.to_owned();
+    for (grants, has_block, forbidden, is_granted) in [
+        (&public, false, reader("id=*"), true),
+        (&public, true, reader("id=*"), false),
+        (&public, false, reader("*/groups/global/*"), false),
+        (&named, true, reader("*/groups/global/*"), true),
+        (&named, true, reader("id=other"), false),
+        (&named, true, not_canned, false),
+    ] {
+        let target = |logs: &mut records::Bucket| {
+            logs.configure(&records::BucketOwnership(None));
+            logs.configure(&records::BucketAcl(CannedAcl::LogDeliveryWrite.grants(owner, owner)));
+            logs.configure(&BucketPolicy(DENY.replace("CONDITION", &forbidden)));
+            if !has_block {
+                logs.configure(&records::BucketPublicAccess(None));
+            }
+        };
+        let (keys, has_acl) = logged_with(grants, target).await;
+        assert_eq!((keys.len(), has_acl), (1, is_granted), "{grants:?} {has_block} {forbidden}");
+    }
 }

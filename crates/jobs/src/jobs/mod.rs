@@ -29,6 +29,7 @@ mod registry;
 pub mod released;
 mod repair;
 mod replication;
+mod report_grants;
 mod report_writer;
 pub mod rescue;
 pub mod restore;

@@ -10,6 +10,7 @@ use std::task::Poll;
 
 use bytes::Bytes;
 
+use super::report_grants::ReportGrants;
 use crate::base::AccountId;
 use crate::base::Identity;
 use crate::base::MAIN_CANONICAL_ID;
@@ -97,6 +98,8 @@ pub struct ReportObject<'a> {
 pub enum ReportOutcome {
     /// The report was written.
     Written,
+    /// The report was written as a private object, because the target forbids its grants.
+    WrittenWithoutGrants,
     /// The report cannot be written, for this reason.
     Refused(&'static str),
 }
@@ -136,22 +139,40 @@ impl ReportWriter {
         if !is_expected {
             return Ok(ReportOutcome::Refused("the target belongs to another account"));
         }
-        if !self.is_allowed(&target, (&name, &key), report.source, accounts)? {
-            return Ok(ReportOutcome::Refused("the target does not allow this service to write"));
+        let grants = match !report.grants.is_empty() && acls_enabled(&target.record)? {
+            true => Some(ReportGrants::load(&self.store, &target.record, report.grants).await?),
+            false => None,
+        };
+        let outcome = self.authorize(&target, (&name, &key), report.source, accounts, grants.as_ref())?;
+        if matches!(outcome, ReportOutcome::Refused(_)) {
+            return Ok(outcome);
         }
+        let acl = (grants.is_some() && outcome == ReportOutcome::Written).then(|| report.grants.to_vec());
+        Ok(match self.put(&target, &key, report, acl).await? {
+            ReportOutcome::Written => outcome,
+            refused => refused,
+        })
+    }
+
+    async fn put(
+        &self,
+        target: &Bucket,
+        key: &ObjectKey,
+        report: ReportObject<'_>,
+        acl: Option<Vec<Grant>>,
+    ) -> Result<ReportOutcome, Error> {
         let encrypted = match &self.encrypt {
-            Some(encrypt) => encrypt.encrypt(&target).await?,
+            Some(encrypt) => encrypt.encrypt(target).await?,
             None => None,
         };
         let (encryption, cipher) = encrypted.unzip();
-        let has_acl = !report.grants.is_empty() && acls_enabled(&target.record)?;
         let new = NewObject {
             headers: records::ContentHeaders {
                 content_type: Some(report.content_type.to_owned()),
                 ..records::ContentHeaders::default()
             },
             owner: target.record.owner.clone(),
-            acl: has_acl.then(|| report.grants.to_vec()),
+            acl,
             encryption,
             ..NewObject::default()
         };
@@ -176,7 +197,7 @@ impl ReportWriter {
             Err(_) => return Ok(ReportOutcome::Refused("its content was refused")),
         };
         let put =
-            self.store.objects().put_object(&target, &key, new, staged, |_| Ok::<_, Infallible>(())).await;
+            self.store.objects().put_object(target, key, new, staged, |_| Ok::<_, Infallible>(())).await;
         match put {
             Ok(_) => Ok(ReportOutcome::Written),
             Err(UpdateError::NoSuchBucket | UpdateError::OverQuota | UpdateError::CannotReplicate(_)) => {
@@ -187,21 +208,23 @@ impl ReportWriter {
         }
     }
 
-    /// Returns whether the target bucket allows the service to write this object on behalf of the source
-    /// bucket.
-    fn is_allowed(
+    /// Returns the outcome that the target bucket permits, if the service writes this object on behalf of the source bucket.
+    fn authorize(
         &self,
         target: &Bucket,
         (bucket, key): (&BucketName, &ObjectKey),
         source: &records::Bucket,
         (source_account, target_account): (AccountId, AccountId),
-    ) -> Result<bool, Error> {
+        grants: Option<&ReportGrants>,
+    ) -> Result<ReportOutcome, Error> {
+        const DENIED: ReportOutcome =
+            ReportOutcome::Refused("the target does not allow this service to write");
         let row = &target.record;
         let policy = match row.configuration::<BucketPolicy>()? {
             Some(policy) => match PolicyDocument::parse(&policy.0, PolicyType::Bucket(bucket)) {
                 Ok(policy) => Some(policy),
                 // A policy that cannot be parsed may deny the access.
-                Err(_) => return Ok(false),
+                Err(_) => return Ok(DENIED),
             },
             None => None,
         };
@@ -245,7 +268,11 @@ impl ReportWriter {
             resource_policies: Some(resource_policies),
             conditions: &conditions,
         };
-        Ok(policy::authorize(&[request]).is_ok())
+        let outcome = match grants.is_some_and(|grants| grants.are_forbidden(&request)) {
+            true => ReportOutcome::WrittenWithoutGrants,
+            false => ReportOutcome::Written,
+        };
+        Ok(if policy::authorize(&[request]).is_ok() { outcome } else { DENIED })
     }
 
     /// Returns the account with this canonical id, or `None` if it was deleted.

@@ -4,11 +4,16 @@
 use super::Error;
 use super::Store;
 use super::dependencies::ReadTracker;
+use crate::base::AccountId;
+use crate::base::MAIN_CANONICAL_ID;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys::identity;
+use crate::meta::records::Account;
+use crate::meta::records::AccountName;
 use crate::meta::records::Record;
+use crate::s3::acl::RequestedGrantee;
 
 fn is_link_use(row: &RowKey) -> bool {
     *row == identity::share_link_use(&identity::id_in(row))
@@ -36,6 +41,24 @@ impl<'a> IdentityStore<'a> {
     /// Reads an IAM row. Module [`super::identity_keys`] builds the keys.
     pub async fn get<R: Record>(self, key: &RowKey) -> Result<Option<Stored<R>>, Error> {
         self.store.metadata.get(key).await
+    }
+
+    /// Returns every name by which an ACL can identify an account. A deleted account has only its canonical id.
+    #[doc(hidden)]
+    pub async fn grantee_names(self, canonical_id: &str) -> Result<Vec<RequestedGrantee>, Error> {
+        let mut names = vec![RequestedGrantee::Id(canonical_id.to_owned())];
+        if canonical_id == MAIN_CANONICAL_ID {
+            names.push(RequestedGrantee::Id(AccountId::MAIN.to_string()));
+        } else if let Some(entry) = self.get::<AccountName>(&identity::account_name(canonical_id)).await?
+            && let Some(account) = self.get::<Account>(&identity::account(entry.record.account)).await?
+        {
+            let Account { id, name, email, .. } = account.record;
+            names.push(RequestedGrantee::Id(id.to_string()));
+            // Names and addresses have one index, so a name in the form of an address is one, too.
+            let addresses = email.into_iter().chain([name]).filter(|address| address.contains('@'));
+            names.extend(addresses.map(RequestedGrantee::Email));
+        }
+        Ok(names)
     }
 
     /// Reads up to `limit` rows whose keys begin with `prefix` and follow `after`, in the order of their

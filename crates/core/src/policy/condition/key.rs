@@ -266,6 +266,11 @@ impl ConditionKey {
         self.source == KeySource::ResourceAccount
     }
 
+    /// Returns whether the key reads the ACL of a request.
+    pub fn is_grant(&self) -> bool {
+        matches!(self.source, Header(name) if name == "x-amz-acl" || name.starts_with("x-amz-grant-"))
+    }
+
     /// Returns the name, as the policy has it.
     pub const fn name(&self) -> &str {
         &self.name

@@ -20,6 +20,7 @@ use super::EvaluationContext;
 use super::document::Effect;
 use super::document::PolicyError;
 
+pub use acl::requested_grants;
 pub(super) use key::ConditionKey;
 pub(super) use value::Value;
 

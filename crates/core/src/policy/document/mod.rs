@@ -42,6 +42,7 @@ pub struct PolicyDocument {
     is_public: bool,
     uses_existing_tags: bool,
     uses_resource_account: bool,
+    uses_grants: bool,
 }
 
 /// Type of a policy document. It determines which elements are required and which are forbidden.
@@ -126,8 +127,17 @@ impl PolicyDocument {
         };
         let uses_existing_tags = uses(ConditionKey::is_existing_tag);
         let uses_resource_account = uses(ConditionKey::is_resource_account);
+        let uses_grants = uses(ConditionKey::is_grant);
         let statements = statements.into_iter().map(Arc::new).collect();
-        Ok(Self { statements, minio: None, is_trust, is_public, uses_existing_tags, uses_resource_account })
+        Ok(Self {
+            statements,
+            minio: None,
+            is_trust,
+            is_public,
+            uses_existing_tags,
+            uses_resource_account,
+            uses_grants,
+        })
     }
 
     fn of_minio(policy: MinioPolicy) -> Self {
@@ -139,6 +149,7 @@ impl PolicyDocument {
             is_public,
             uses_existing_tags,
             uses_resource_account: false,
+            uses_grants: false,
         }
     }
 
@@ -191,6 +202,12 @@ impl PolicyDocument {
     #[doc(hidden)]
     pub fn uses_resource_account(&self) -> bool {
         self.uses_resource_account
+    }
+
+    /// Returns whether the policy reads the ACL of a request.
+    #[doc(hidden)]
+    pub fn uses_grants(&self) -> bool {
+        self.uses_grants
     }
 
     /// Returns whether this is a trust policy. A caller needs its permission to assume the role, whatever

@@ -14,17 +14,17 @@ use crate::store::identity_keys;
 use crate::store::records;
 use crate::sys::entropy::seeded;
 
-const TENANT: &str = "7777777777777777777777777777777777777777777777777777777777777777";
-const EMAIL: &str = "tenant@example.com";
+pub(super) const TENANT: &str = "7777777777777777777777777777777777777777777777777777777777777777";
+pub(super) const EMAIL: &str = "tenant@example.com";
 
 /// Root user of another account.
-struct Tenant<'a> {
+pub(super) struct Tenant<'a> {
     server: &'a Server,
     credentials: Credentials,
 }
 
 impl<'a> Tenant<'a> {
-    async fn new(server: &'a Server) -> Self {
+    pub(super) async fn new(server: &'a Server) -> Self {
         let (access_key, secret, account) =
             ("AKIATENANT", "a secret of the tenant", AccountId::new(7).unwrap());
         let sealed = MasterKey::new([7; 32]).seal(secret.as_bytes(), access_key, &seeded());
@@ -62,7 +62,13 @@ impl<'a> Tenant<'a> {
         Self { server, credentials }
     }
 
-    async fn send(&self, method: &str, uri: &str, headers: &[(&str, &str)], body: &[u8]) -> Response {
+    pub(super) async fn send(
+        &self,
+        method: &str,
+        uri: &str,
+        headers: &[(&str, &str)],
+        body: &[u8],
+    ) -> Response {
         self.server.send_by((&self.credentials, SignedPayload::of(body)), method, uri, headers, body).await
     }
 

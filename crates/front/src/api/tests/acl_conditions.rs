@@ -3,6 +3,13 @@
 use serde_json::json;
 
 use super::Server;
+use super::accounts::EMAIL;
+use super::accounts::TENANT;
+use super::accounts::Tenant;
+use super::logging;
+use super::multipart;
+use super::tags::user_with_policy;
+use crate::auth::sign::SignedPayload;
 
 const EVERYONE: &str = "uri=http://acs.amazonaws.com/groups/global/AllUsers";
 const OWNER: &str = "id=000000000000";
@@ -63,6 +70,8 @@ async fn a_wildcard_permits_no_further_grantee() {
         ("id=*", mixed.as_str(), 403),
         ("${aws:PrincipalTag/none, 'id'}=*", mixed.as_str(), 403),
         ("*", mixed.as_str(), 200),
+        ("*id=000000000000*", mixed.as_str(), 403),
+        ("*id=*", mixed.as_str(), 403),
         (mixed.as_str(), mixed.as_str(), 200),
         (mixed.as_str(), EVERYONE, 403),
     ] {
@@ -136,5 +145,117 @@ async fn a_document_is_authorized_with_its_grants_to_others() {
         server.deny("s3:PutBucketAcl", "bkt", condition.clone()).await;
         let reply = server.send("PUT", "/bkt?acl", &[], document(grantee, permission).as_bytes()).await;
         assert_eq!(reply.status, status, "{condition} {grantee} {permission}");
+    }
+}
+
+const TENANT_NUMBER: &str = "id=000000000007";
+
+fn names_of_tenant() -> [String; 3] {
+    [format!("id={TENANT}"), TENANT_NUMBER.to_owned(), format!("emailAddress={}", EMAIL.to_uppercase())]
+}
+
+#[actix_rt::test]
+async fn a_deny_of_an_account_covers_all_its_names_and_wider_permissions() {
+    let server = server_with_acls().await;
+    let tenant = Tenant::new(&server).await;
+    for forbidden in names_of_tenant().into_iter().chain(["id=*", "*@Example.com"].map(String::from)) {
+        let condition = json!({ "StringLike": { "s3:x-amz-grant-read": forbidden } });
+        server.deny("s3:PutObjectAcl", "bkt/*", condition).await;
+        for name in names_of_tenant() {
+            for (permission, status) in
+                [("read", 403), ("full-control", 403), ("write-acp", 403), ("read-acp", 200)]
+            {
+                let header = format!("x-amz-grant-{permission}");
+                for uri in ["/bkt/k?acl", "/bkt/new"] {
+                    let reply = server.send("PUT", uri, &[(&header, &name)], b"").await;
+                    assert_eq!(reply.status, status, "{forbidden}: {uri} {header} {name}");
+                }
+            }
+        }
+        let body = document(TENANT_NUMBER, "FULL_CONTROL");
+        assert_eq!(server.send("PUT", "/bkt/k?acl", &[], body.as_bytes()).await.status, 403, "{forbidden}");
+        let owners = format!("{OWNER},{TENANT_NUMBER}");
+        for (uri, status) in [("/bkt/own", 200), ("/bkt/k?acl", 403)] {
+            let reply = tenant.send("PUT", uri, &[("x-amz-grant-full-control", &owners)], b"").await;
+            assert_eq!(reply.status, status, "{forbidden}: {uri}");
+        }
+    }
+}
+
+#[actix_rt::test]
+async fn a_deny_of_an_account_covers_renames_and_open_uploads() {
+    let server = server_with_acls().await;
+    Tenant::new(&server).await;
+    let grant = [("x-amz-grant-read", TENANT_NUMBER)];
+    assert_eq!(server.send("PUT", "/bkt/k?acl", &grant, b"").await.status, 200);
+    let id = multipart::create(&server, &grant).await;
+    let part = server.send("PUT", &format!("/bkt/k?partNumber=1&uploadId={id}"), &[], b"x").await;
+    for (address, status) in [(EMAIL, 403), ("other@example.com", 200)] {
+        let condition =
+            json!({ "StringEquals": { "s3:x-amz-grant-read": format!("emailAddress={address}") } });
+        server.deny("s3:PutObject", "bkt/*", condition).await;
+        let renamed = server.send("PUT", "/bkt/new?renameObject", &[("x-amz-rename-source", "k")], b"").await;
+        let completed = multipart::complete(&server, &id, &[(1, part.header("etag").unwrap())]).await;
+        assert_eq!([renamed.status, completed.status], [status; 2], "{address}");
+    }
+}
+
+#[actix_rt::test]
+async fn lists_and_notations_are_compared_by_their_meaning() {
+    let server = server_with_acls().await;
+    Tenant::new(&server).await;
+    let [canonical, number, address] = names_of_tenant();
+    let (pair, reversed) = (format!("{OWNER},{canonical}"), format!("{address}, {OWNER}"));
+    for (operator, value, grantees, status) in [
+        ("StringEquals", pair.as_str(), &reversed, 403),
+        ("StringEquals", pair.as_str(), &canonical, 200),
+        ("StringLike", "id=*,id=*", &canonical, 200),
+        ("StringLike", "emailAddress=*", &address, 403),
+        ("StringLike", "emailAddress=*", &canonical, 200),
+        ("StringNotEquals", number.as_str(), &canonical, 200),
+        ("StringNotEquals", OWNER, &canonical, 403),
+        ("StringNotLike", "id=*", &reversed, 200),
+        ("StringNotLike", "*id=000000000000*", &reversed, 200),
+        ("StringNotLike", "*id=000000000000*", &canonical, 403),
+        ("StringEquals", "id=1", &vec!["id=1"; 1001].join(","), 400),
+    ] {
+        server.deny("s3:PutObjectAcl", "bkt/*", json!({ operator: { "s3:x-amz-grant-read": value } })).await;
+        let reply = server.send("PUT", "/bkt/k?acl", &[("x-amz-grant-read", grantees)], b"").await;
+        assert_eq!(reply.status, status, "{operator} {value}: {grantees}");
+    }
+}
+
+#[actix_rt::test]
+async fn only_the_owner_of_a_new_object_may_keep_full_control() {
+    let server = server_with_acls().await;
+    let tenant = Tenant::new(&server).await;
+    let id = multipart::create(&server, &[("x-amz-grant-full-control", TENANT_NUMBER)]).await;
+    server.deny("s3:PutObject", "bkt/*", json!({ "StringLike": { "s3:x-amz-grant-read": "id=*" } })).await;
+    assert_eq!(tenant.send("POST", &format!("/bkt/k?uploadId={id}"), &[], b"").await.status, 403);
+
+    server
+        .deny("s3:PutObjectAcl", "bkt/*", json!({ "StringLike": { "s3:x-amz-grant-full-control": "id=*" } }))
+        .await;
+    let set = server.send("PUT", "/bkt/k?acl", &[], document(TENANT_NUMBER, "READ").as_bytes()).await;
+    let renamed = server.send("PUT", "/bkt/new?renameObject", &[("x-amz-rename-source", "k")], b"").await;
+    assert_eq!([set.status, renamed.status], [200; 2]);
+}
+
+#[actix_rt::test]
+async fn a_deny_of_the_caller_covers_the_grants_of_access_logs() {
+    let server = server_with_acls().await;
+    Tenant::new(&server).await;
+    let policy = json!({ "Version": "2012-10-17", "Statement": [
+        { "Effect": "Allow", "Action": "s3:PutBucketLogging", "Resource": "*" },
+        { "Effect": "Deny", "Action": "s3:PutObjectAcl", "Resource": "arn:aws:s3:::bkt/log/*",
+          "Condition": { "StringEquals": { "s3:x-amz-grant-read": TENANT_NUMBER } } },
+    ] });
+    let user = user_with_policy(&server, &policy.to_string()).await;
+    for (permission, status) in [("READ", 403), ("FULL_CONTROL", 403), ("WRITE", 200)] {
+        let grant = format!("<Grantee><ID>{TENANT}</ID></Grantee><Permission>{permission}</Permission>");
+        let body = logging::status("bkt", &format!("<TargetGrants><Grant>{grant}</Grant></TargetGrants>"));
+        let signer = (&user, SignedPayload::of(body.as_bytes()));
+        let reply = server.send_by(signer, "PUT", "/bkt?logging", &[], body.as_bytes()).await;
+        assert_eq!(reply.status, status, "{permission}");
     }
 }

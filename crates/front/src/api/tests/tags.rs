@@ -5,6 +5,21 @@ use crate::auth::Secret;
 use crate::auth::sign::Credentials;
 use crate::auth::sign::SignedPayload;
 
+/// Creates a user with this inline policy, and returns its access key.
+pub(super) async fn user_with_policy(server: &Server, policy: &str) -> Credentials {
+    let policy = crate::auth::sign::encoded(policy);
+    server.call("iam", "Action=CreateUser&UserName=u").await;
+    let form = format!("Action=PutUserPolicy&UserName=u&PolicyName=p&PolicyDocument={policy}");
+    assert_eq!(server.call("iam", &form).await.status, 200);
+    let key = server.call("iam", "Action=CreateAccessKey&UserName=u").await.xml();
+    let key = key.child("CreateAccessKeyResult").unwrap().child("AccessKey").unwrap();
+    Credentials {
+        access_key: key.text_of("AccessKeyId").unwrap().to_owned(),
+        secret: Secret::new(key.text_of("SecretAccessKey").unwrap().to_owned()),
+        region: "us-east-1".to_owned(),
+    }
+}
+
 fn tags(response: &Response) -> Vec<(String, String)> {
     let root = response.xml();
     let text = |tag: &crate::s3::xml::read::Element, name: &str| tag.text_of(name).unwrap().to_owned();
@@ -127,17 +142,7 @@ async fn a_policy_can_require_tags_on_new_buckets() {
     let policy = r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Resource":"*",
         "Action":["s3:CreateBucket","s3:PutBucketTagging"],
         "Condition":{"StringEquals":{"aws:RequestTag/team":"a"}}}]}"#;
-    let policy = crate::auth::sign::encoded(policy);
-    server.call("iam", "Action=CreateUser&UserName=u").await;
-    let form = format!("Action=PutUserPolicy&UserName=u&PolicyName=p&PolicyDocument={policy}");
-    assert_eq!(server.call("iam", &form).await.status, 200);
-    let key = server.call("iam", "Action=CreateAccessKey&UserName=u").await.xml();
-    let key = key.child("CreateAccessKeyResult").unwrap().child("AccessKey").unwrap();
-    let user = Credentials {
-        access_key: key.text_of("AccessKeyId").unwrap().to_owned(),
-        secret: Secret::new(key.text_of("SecretAccessKey").unwrap().to_owned()),
-        region: "us-east-1".to_owned(),
-    };
+    let user = user_with_policy(&server, policy).await;
     for (body, status) in
         [(String::new(), 403), (new_bucket(&[("team", "b")]), 403), (new_bucket(&[("team", "a")]), 200)]
     {

@@ -11,12 +11,18 @@ use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::RequestContext;
 use crate::ops::object::ObjectRef;
+use crate::policy;
+use crate::policy::PolicyDocument;
 use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
 use crate::s3::acl::Grant;
+use crate::s3::acl::grant_headers;
 use crate::s3::date;
 use crate::s3::encryption::KMS;
+use crate::s3::error_code::ErrorCode;
+use crate::s3::name::BucketName;
+use crate::s3::name::ObjectKey;
 use crate::s3::object_lock::Retention;
 use crate::store::Bucket;
 use crate::store::Object;
@@ -80,6 +86,42 @@ impl OperationContext<'_> {
         let Some(grants) = acl.filter(|_| !sets_acl(self.context.request)) else { return Ok(()) };
         let headers = acl_headers::of_document(grants, owner, bucket_owner);
         Box::pin(self.authorize_attribute(RequestedAttribute::Acl(&headers))).await
+    }
+
+    /// Refuses grants for access logs if the caller's own policies deny them for this key. The policy of the
+    /// target applies when a log is written.
+    pub(in crate::ops) async fn authorize_log_grants(
+        &self,
+        target: &BucketName,
+        key: &ObjectKey,
+        grants: &[Grant],
+    ) -> Result<(), Error> {
+        let headers = grant_headers(grants, &[self.authorized.canonical_id()]);
+        if headers.is_empty() {
+            return Ok(());
+        }
+        let request =
+            WithAttribute { request: self.context.request, attribute: RequestedAttribute::Acl(&headers) };
+        let context = RequestContext { request: &request, ..*self.context };
+        let buckets = self.buckets.borrow().clone();
+        let authorizer = Authorizer { service: self.service, context: &context, buckets: &buckets };
+        // Without a condition on ACLs, a Deny of uploads is about something else, such as their encryption.
+        let upload = authorizer.any_policy(None, PolicyDocument::uses_grants).then_some("s3:PutObject");
+        for action in upload.into_iter().chain(["s3:PutObjectAcl"]) {
+            let permission = RequiredPermission::new(action, Some(target), Some(key));
+            let grantees = authorizer.grantees(&permission, None, None).await?;
+            if !authorizer.with_request(
+                &permission,
+                None,
+                RequestedChange::default(),
+                &grantees,
+                policy::is_not_denied,
+            ) {
+                self.context.log_denial(&permission);
+                return Err(Error::new(ErrorCode::AccessDenied));
+            }
+        }
+        Ok(())
     }
 
     async fn authorize_attribute(&self, attribute: RequestedAttribute<'_>) -> Result<(), Error> {

@@ -91,13 +91,15 @@ impl Authorizer<'_> {
                 .name();
         let context = RequestContext { request: &request, operation, ..*self.context };
         let authorizer = Authorizer { context: &context, ..*self };
-        let change = RequestedChange { tags: &source.body.tags, is_new: true, of_body: &[] };
+        let owner = (inheritance == Inheritance::All).then(|| access.owner_of(source));
+        let change = RequestedChange { tags: &source.body.tags, is_new: true, of_body: &[], owner };
         let on_key = |action| RequiredPermission::new(action, Some(bucket), Some(key));
         authorizer.require(&[on_key(Operation::PutObject.action())], change).await?;
         for permission in attribute_actions(&request).map(on_key) {
             let target = authorizer.load_target(&permission, change).await?;
+            let grantees = authorizer.grantees(&permission, target.as_ref(), owner).await?;
             if !authorizer.is_for_ignored_acl(&permission, target.as_ref(), change)
-                && !authorizer.with_request(&permission, target.as_ref(), change, |request| {
+                && !authorizer.with_request(&permission, target.as_ref(), change, &grantees, |request| {
                     policy::is_not_denied_in(request, operation)
                 })
             {

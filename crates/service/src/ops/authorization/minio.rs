@@ -49,7 +49,7 @@ impl Authorizer<'_> {
         let is_hidden = error.code == ErrorCode::NoSuchBucket
             && self.context.permissions.has_minio()
             && matches!(permission.resource, Resource::Bucket(_) | Resource::Object(..))
-            && !matches!(self.evaluate(permission, None, RequestedChange::default()), Ok(Some(_)));
+            && !matches!(self.evaluate_with(permission, None, RequestedChange::default(), &[]), Ok(Some(_)));
         if !is_hidden {
             return error;
         }
@@ -136,6 +136,6 @@ impl OperationContext<'_> {
     ) -> Result<bool, Error> {
         let buckets = self.buckets.borrow();
         let authorizer = Authorizer { service: self.service, context, buckets: &buckets };
-        Ok(authorizer.evaluate(permission, None, RequestedChange::default())?.is_some())
+        Ok(authorizer.evaluate_with(permission, None, RequestedChange::default(), &[])?.is_some())
     }
 }

@@ -9,6 +9,7 @@ mod acl_headers;
 pub(super) mod attributes;
 pub(super) mod bucket_access;
 pub(super) mod bucket_access_cache;
+mod grantees;
 pub(super) mod inherited;
 mod minio;
 pub mod required_permissions;
@@ -41,6 +42,7 @@ use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
 use crate::policy::Resource;
+use crate::s3::acl::GranteeAccount;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
@@ -52,6 +54,7 @@ use crate::store::Object;
 use bucket_access::AccessTarget;
 use bucket_access::AccessTargetState;
 use bucket_access::BucketAccessControl;
+use grantees::WithGrantees;
 use required_permissions::OperationRequest;
 
 /// Size from which a document is not read for a caller who has no permission for any of its items.
@@ -66,6 +69,8 @@ pub(super) struct RequestedChange<'a> {
     pub is_new: bool,
     /// Condition keys whose values are not in the head of the request. A key with several values is repeated.
     pub of_body: &'a [(&'static str, &'a str)],
+    /// Canonical id of the owner of a new object, if that is not the caller.
+    pub owner: Option<&'a str>,
 }
 
 /// Authorizes the accesses of one request.
@@ -260,7 +265,7 @@ impl Authorizer<'_> {
                 Some(target) if self.continues_upload(permission) => {
                     Box::pin(self.evaluate_for_upload(permission, target, change)).await?
                 }
-                _ => self.evaluate(permission, target.as_ref(), change)?,
+                _ => self.evaluate(permission, target.as_ref(), change).await?,
             };
             if authorized.is_some() {
                 all = authorized;
@@ -283,7 +288,7 @@ impl Authorizer<'_> {
     pub(super) async fn is_allowed(&self, permission: &RequiredPermission<'_>) -> Result<bool, Error> {
         let change = RequestedChange::default();
         let target = self.load_target(permission, change).await?;
-        Ok(self.evaluate(permission, target.as_ref(), change)?.is_some())
+        Ok(self.evaluate(permission, target.as_ref(), change).await?.is_some())
     }
 
     /// Returns whether the caller has a permission for one version, as if the request named this version.
@@ -341,7 +346,7 @@ impl Authorizer<'_> {
                 (kind, self.load_state(&bucket, kind, (bucket_name, key, permission.version)).await?)
             }
         };
-        let account = match self.any_policy(&bucket, PolicyDocument::uses_resource_account) {
+        let account = match self.any_policy(Some(&bucket), PolicyDocument::uses_resource_account) {
             true => Box::pin(self.service.iam.account_of(bucket.owner())).await?,
             false => None,
         };
@@ -349,10 +354,15 @@ impl Authorizer<'_> {
     }
 
     /// Returns whether a policy of the caller or of the bucket has a property.
-    fn any_policy(&self, bucket: &BucketAccessControl, property: fn(&PolicyDocument) -> bool) -> bool {
+    fn any_policy(
+        &self,
+        bucket: Option<&BucketAccessControl>,
+        property: fn(&PolicyDocument) -> bool,
+    ) -> bool {
         let PrincipalPolicies { identity_policies, boundary, sessions } = self.context.permissions;
         let mut of_caller = identity_policies.iter().chain(boundary).chain(sessions.iter().flatten());
-        bucket.policy().is_some_and(property) || of_caller.any(|policy| property(policy))
+        bucket.and_then(BucketAccessControl::policy).is_some_and(property)
+            || of_caller.any(|policy| property(policy))
     }
 
     /// Loads the object or upload if the decision depends on it, which is rare.
@@ -362,7 +372,7 @@ impl Authorizer<'_> {
         target: AccessTarget,
         (name, key, version): (&BucketName, &ObjectKey, Option<VersionId>),
     ) -> Result<AccessTargetState, Error> {
-        let uses_tags = || self.any_policy(bucket, PolicyDocument::uses_existing_tags);
+        let uses_tags = || self.any_policy(Some(bucket), PolicyDocument::uses_existing_tags);
         let needs_object = match target {
             AccessTarget::Bucket | AccessTarget::NewObject => false,
             AccessTarget::Deletion => bucket.acls_enabled(),
@@ -403,14 +413,25 @@ impl Authorizer<'_> {
     }
 
     /// Evaluates the policies of the caller and of the target. `None` is a denial.
-    fn evaluate(
+    async fn evaluate(
         &self,
         permission: &RequiredPermission<'_>,
         target: Option<&LoadedTarget<'_>>,
         change: RequestedChange<'_>,
     ) -> Result<Option<Authorized>, Error> {
+        let grantees = self.grantees(permission, target, change.owner).await?;
+        self.evaluate_with(permission, target, change, &grantees)
+    }
+
+    fn evaluate_with(
+        &self,
+        permission: &RequiredPermission<'_>,
+        target: Option<&LoadedTarget<'_>>,
+        change: RequestedChange<'_>,
+        grantees: &[GranteeAccount],
+    ) -> Result<Option<Authorized>, Error> {
         let decide = |request: &AccessRequest<'_>| policy::authorize_one(request, self.context.operation);
-        self.with_request(permission, target, change, decide).map_err(|error| {
+        self.with_request(permission, target, change, grantees, decide).map_err(|error| {
             self.context.log_denial(permission);
             Error::with(ErrorCode::AccessDenied, error.to_string())
         })
@@ -422,6 +443,7 @@ impl Authorizer<'_> {
         permission: &RequiredPermission<'_>,
         target: Option<&LoadedTarget<'_>>,
         change: RequestedChange<'_>,
+        grantees: &[GranteeAccount],
         decide: impl FnOnce(&AccessRequest<'_>) -> T,
     ) -> T {
         let RequestContext { identity, permissions, .. } = *self.context;
@@ -438,6 +460,7 @@ impl Authorizer<'_> {
                 .extend(["aws:ResourceAccount", "s3:ResourceAccount"].map(|key| (key, account.to_string())));
         }
         let conditions = ConditionContext {
+            request: &WithGrantees { request: self.context.request, grantees },
             existing_tags,
             request_tags: change.tags,
             others: &others,

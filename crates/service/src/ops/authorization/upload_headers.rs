@@ -11,6 +11,7 @@ use crate::base::Caller;
 use crate::ops::Error;
 use crate::ops::RequestContext;
 use crate::policy::Authorized;
+use crate::policy::PolicyDocument;
 use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
@@ -106,30 +107,38 @@ impl Authorizer<'_> {
         target: &LoadedTarget<'_>,
         change: RequestedChange<'_>,
     ) -> Result<Option<Authorized>, Error> {
-        let evaluate = |headers: &[(String, String)]| {
-            let request = AsCreated { request: self.context.request, headers };
+        // The new object belongs to the account that has started the upload, so another caller must not count as its owner.
+        let owner =
+            match target.key.filter(|_| self.any_policy(Some(&target.bucket), PolicyDocument::uses_grants)) {
+                Some(key) if !self.is_initiator(&target.bucket, key).await? => Some(target.bucket.owner()),
+                _ => None,
+            };
+        let evaluate = async |headers: CreationHeaders| {
+            let request = AsCreated { request: self.context.request, headers: &headers };
             let (context, tags) =
                 (RequestContext { request: &request, ..*self.context }, requested_tags(&request));
             let days = headers.iter().find(|(name, _)| name == RETENTION_DAYS);
             let of_body = days.map(|(_, days)| (RETENTION_DAYS, days.as_str()));
-            let change = RequestedChange { tags: &tags, of_body: of_body.as_slice(), ..change };
-            Authorizer { context: &context, ..*self }.evaluate(permission, Some(target), change)
+            let change = RequestedChange { tags: &tags, of_body: of_body.as_slice(), owner, ..change };
+            Authorizer { context: &context, ..*self }.evaluate(permission, Some(target), change).await
         };
         let has_no_policy = target.bucket.is_private()
             && self.context.identity.caller().is_some_and(Caller::is_root)
             && self.context.permissions.sessions.is_empty();
         if (has_no_policy || self.context.operation != "CompleteMultipartUpload")
-            && let Some(authorized) = evaluate(&[])?
+            && let Some(authorized) = evaluate(Vec::new()).await?
         {
             return Ok(Some(authorized));
         }
         let id = self.context.request.parameter("uploadId");
-        let (Some(key), Some(Ok(id))) = (target.key, id.map(str::parse)) else { return evaluate(&[]) };
+        let (Some(key), Some(Ok(id))) = (target.key, id.map(str::parse)) else {
+            return evaluate(Vec::new()).await;
+        };
         let bucket = target.bucket.bucket().record.id;
         match self.service.store.uploads().creation_headers(bucket, key, &id).await? {
-            Some(headers) => evaluate(&headers),
+            Some(headers) => evaluate(headers).await,
             // An upload that was open during the upgrade goes on under the rule of its release.
-            None => self.evaluate(permission, Some(target), change),
+            None => self.evaluate(permission, Some(target), change).await,
         }
     }
 }

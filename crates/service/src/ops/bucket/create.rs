@@ -143,7 +143,7 @@ async fn authorize(call: &OperationContext<'_>, input: &Input) -> Result<(), Err
     let of_body = input.location.as_deref().map(|location| ("s3:LocationConstraint", location));
     call.require(
         &permissions,
-        RequestedChange { tags: &input.tags, is_new: true, of_body: of_body.as_slice() },
+        RequestedChange { tags: &input.tags, is_new: true, of_body: of_body.as_slice(), owner: None },
     )
     .await
     .map(drop)

@@ -13,6 +13,7 @@ use crate::s3::error_code::ErrorCode;
 use crate::s3::logging::Logging;
 use crate::s3::logging::LoggingRequest;
 use crate::s3::name::BucketName;
+use crate::s3::name::ObjectKey;
 use crate::store::AccessLogs;
 use crate::store::Bucket;
 use crate::store::records::BucketLogging;
@@ -49,6 +50,12 @@ pub async fn put(
         let owner = &source.record.owner;
         grants =
             call.resolve_acl(&RequestedAcl::Grants(request.grants), owner, owner).await?.unwrap_or_default();
+        // The key stands for those of all logs. If it is invalid, no log can be written.
+        if let (Ok(target), Ok(key)) =
+            (BucketName::new(request.bucket.as_str()), ObjectKey::new(format!("{}0", request.prefix)))
+        {
+            Box::pin(call.authorize_log_grants(&target, &key, &grants)).await?;
+        }
     }
     let LoggingRequest { bucket: target, prefix, format, .. } = request;
     let logging = BucketLogging(Logging { bucket: target, prefix, grants, format });
