@@ -93,6 +93,21 @@ pub fn is_not_denied_in(request: &AccessRequest<'_>, operation: &str) -> bool {
     decision.is_some_and(|decision| decision.is_allowed || matches!(decision.reason, Reason::ImplicitDeny(_)))
 }
 
+/// Returns whether a request is not allowed, and its ACL is a reason. Other reasons, such as a missing Allow or a required
+/// encryption, do not count.
+pub fn forbids_acl(request: &AccessRequest<'_>) -> bool {
+    let permission = action_and_arn(&request.permission);
+    let context = EvaluationContext::new(request, &permission);
+    let PrincipalPolicies { identity_policies, boundary, sessions } = request.permissions;
+    let of_caller =
+        identity_policies.iter().chain(boundary).chain(sessions.iter().flatten()).map(Arc::as_ref);
+    let mut documents =
+        of_caller.chain(request.resource_policies.as_ref().and_then(|policies| policies.policy));
+    let is_rejected = documents.any(|document| document.rejects_acl(&context)) || context.is_exhausted();
+    is_rejected && !evaluate(request).is_allowed
+        || context.action == "s3:putobjectacl" && !is_not_denied(request)
+}
+
 /// Returns whether a policy of the caller may deny the action on a resource whose ARN begins with that of the request.
 pub fn may_deny_below(request: &AccessRequest<'_>) -> bool {
     let permission = action_and_arn(&request.permission);

@@ -46,6 +46,7 @@ pub use decision::PolicySource;
 pub use decision::Reason;
 pub use decision::bucket_prefixes;
 pub use decision::evaluate;
+pub use decision::forbids_acl;
 pub use decision::is_not_denied;
 pub use decision::is_not_denied_in;
 pub use decision::may_deny_below;

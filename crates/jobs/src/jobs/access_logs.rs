@@ -33,6 +33,13 @@ const SERVICE: &str = "logging.s3.amazonaws.com";
 /// Maximum time between two checks for full logs. The records of this time must fit in memory.
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 
+/// A refusal of a target, with the sentence for the status. The more serious kind sorts first.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum LogRefusal {
+    Log(String),
+    Grants(String),
+}
+
 /// Writes server access logs into their target buckets.
 pub struct AccessLogJob {
     writer: ReportWriter,
@@ -40,7 +47,7 @@ pub struct AccessLogJob {
     /// Maximum time that a record waits in memory.
     interval: LiveSetting<Duration>,
     /// The buckets whose last log was discarded or did not get its grants, with the reason.
-    refusals: parking_lot::Mutex<BTreeMap<BucketName, String>>,
+    refusals: parking_lot::Mutex<BTreeMap<BucketName, LogRefusal>>,
     /// Number of records that found no room in memory since an operator last started the job.
     lost: AtomicU64,
 }
@@ -136,12 +143,12 @@ impl AccessLogJob {
                     source.name, logging.bucket
                 );
                 tracing::warn!(bucket = source.name, "{refusal}");
-                self.refusals.lock().insert(name, refusal)
+                self.refusals.lock().insert(name, LogRefusal::Grants(refusal))
             }
-            ReportOutcome::Refused(reason) => self
-                .refusals
-                .lock()
-                .insert(name, self.writer.log_refusal(&source.name, &logging.bucket, reason)),
+            ReportOutcome::Refused(reason) => self.refusals.lock().insert(
+                name,
+                LogRefusal::Log(self.writer.log_refusal(&source.name, &logging.bucket, reason)),
+            ),
         };
         Ok(())
     }
@@ -152,11 +159,18 @@ impl AccessLogJob {
         (lost > 0).then(|| format!("records that were lost because too many were waiting: {lost}; accept that with `holdall job start access-logs`"))
     }
 
-    /// Returns the first refusal of a bucket that is still logged.
+    /// Returns the most serious refusal of a bucket that is still logged.
     async fn current_refusal(&self) -> Result<Option<String>, Error> {
         loop {
-            let first = self.refusals.lock().first_key_value().map(|(name, why)| (name.clone(), why.clone()));
-            let Some((name, refusal)) = first else { return Ok(None) };
+            let first = self
+                .refusals
+                .lock()
+                .iter()
+                .min_by_key(|(_, why)| *why)
+                .map(|(name, why)| (name.clone(), why.clone()));
+            let Some((name, LogRefusal::Log(refusal) | LogRefusal::Grants(refusal))) = first else {
+                return Ok(None);
+            };
             if let Some(source) = self.writer.store.buckets().get(&name).await?
                 && source.record.configuration::<BucketLogging>()?.is_some()
             {
@@ -184,7 +198,8 @@ impl Job for AccessLogJob {
             let now = self.writer.clock.now();
             let until = now.as_millis().saturating_sub(self.interval.get().as_millis() as u64);
             self.write(Timestamp::from_millis(until)).await?;
-            control.set_obstacle(self.current_refusal().await?.or_else(|| self.loss()));
+            let obstacles = self.current_refusal().await?.into_iter().chain(self.loss());
+            control.set_obstacle(obstacles.reduce(|refusal, loss| format!("{refusal}; {loss}")));
             Ok(Step::Idle)
         })
     }

@@ -254,6 +254,11 @@ impl PolicyDocument {
             .any(|statement| statement.effect == Effect::Deny && statement.may_apply_below(context))
     }
 
+    /// Returns whether a statement rejects the ACL of a request.
+    pub(super) fn rejects_acl(&self, context: &EvaluationContext<'_>) -> bool {
+        self.statements().any(|statement| statement.rejects_acl(context))
+    }
+
     /// Returns the condition keys that have no value in a request.
     pub(super) fn missing_keys<'a>(&'a self, context: &EvaluationContext<'_>) -> Vec<&'a str> {
         let keys = self.statements().flat_map(Statement::keys);

@@ -146,20 +146,33 @@ impl Statement {
 
     /// Returns whether the statement applies to a request, and by which name it matches the caller.
     pub fn applies(&self, context: &EvaluationContext<'_>) -> Option<PrincipalMatch> {
+        self.in_scope(context)
+            .filter(|_| self.conditions.iter().all(|condition| condition.holds(context, self.effect)))
+    }
+
+    /// The same by action, resource and principal alone.
+    fn in_scope(&self, context: &EvaluationContext<'_>) -> Option<PrincipalMatch> {
         if !self.actions.include(context.action)
             || !self.resources.as_ref().is_none_or(|resources| resources.include(context))
                 && !self.ignores_resources(context)
         {
             return None;
         }
-        let principal_match = self
-            .principals
+        self.principals
             .as_ref()
-            .map_or(Some(PrincipalMatch::Caller), |principals| principals.include(context, self.effect))?;
-        self.conditions
-            .iter()
-            .all(|condition| condition.holds(context, self.effect))
-            .then_some(principal_match)
+            .map_or(Some(PrincipalMatch::Caller), |principals| principals.include(context, self.effect))
+    }
+
+    /// Returns whether this is a Deny with a condition on ACLs that applies, or an Allow in which such a condition is false.
+    pub(super) fn rejects_acl(&self, context: &EvaluationContext<'_>) -> bool {
+        let mut on_acl = self.conditions.iter().filter(|condition| condition.key().is_grant());
+        match self.effect {
+            Effect::Deny => on_acl.next().is_some() && self.applies(context).is_some(),
+            Effect::Allow => {
+                self.in_scope(context).is_some()
+                    && on_acl.any(|condition| !condition.holds(context, self.effect))
+            }
+        }
     }
 
     /// Returns whether the statement applies to an action, which is in lower case.

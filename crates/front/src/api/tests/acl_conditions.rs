@@ -242,20 +242,42 @@ async fn only_the_owner_of_a_new_object_may_keep_full_control() {
 }
 
 #[actix_rt::test]
-async fn a_deny_of_the_caller_covers_the_grants_of_access_logs() {
-    let server = server_with_acls().await;
-    Tenant::new(&server).await;
-    let policy = json!({ "Version": "2012-10-17", "Statement": [
-        { "Effect": "Allow", "Action": "s3:PutBucketLogging", "Resource": "*" },
-        { "Effect": "Deny", "Action": "s3:PutObjectAcl", "Resource": "arn:aws:s3:::bkt/log/*",
-          "Condition": { "StringEquals": { "s3:x-amz-grant-read": TENANT_NUMBER } } },
-    ] });
-    let user = user_with_policy(&server, &policy.to_string()).await;
-    for (permission, status) in [("READ", 403), ("FULL_CONTROL", 403), ("WRITE", 200)] {
-        let grant = format!("<Grantee><ID>{TENANT}</ID></Grantee><Permission>{permission}</Permission>");
-        let body = logging::status("bkt", &format!("<TargetGrants><Grant>{grant}</Grant></TargetGrants>"));
-        let signer = (&user, SignedPayload::of(body.as_bytes()));
-        let reply = server.send_by(signer, "PUT", "/bkt?logging", &[], body.as_bytes()).await;
-        assert_eq!(reply.status, status, "{permission}");
+async fn conditions_for_the_caller_cover_the_grants_of_access_logs() {
+    let reader = |operator: &str, grantee| json!({ operator: { "s3:x-amz-grant-read": grantee } });
+    let mut encrypted = reader("StringEqualsIfExists", OWNER);
+    encrypted["StringEquals"] = json!({ "s3:x-amz-server-side-encryption": "AES256" });
+    for (effect, action, resource, condition, is_of_bucket) in [
+        ("Deny", "s3:PutObjectAcl", "bkt/log/????-*", reader("StringEquals", TENANT_NUMBER), false),
+        ("Deny", "s3:PutObject", "bkt/*", reader("StringEquals", TENANT_NUMBER), true),
+        ("Deny", "s3:PutBucketLogging", "bkt", reader("StringEquals", TENANT_NUMBER), false),
+        ("Allow", "s3:PutObject", "bkt/*", encrypted, false),
+    ] {
+        let server = server_with_acls().await;
+        Tenant::new(&server).await;
+        let mut statement = json!({ "Effect": effect, "Action": action, "Resource": format!("arn:aws:s3:::{resource}"),
+            "Condition": condition });
+        let mut statements = vec![
+            json!({ "Effect": "Allow", "Action": "s3:PutBucketLogging", "Resource": "*" }),
+            json!({ "Effect": "Deny", "Action": "s3:PutObject", "Resource": "*",
+                "Condition": { "Null": { "s3:x-amz-server-side-encryption": "true" } } }),
+        ];
+        statements.extend((!is_of_bucket).then(|| statement.clone()));
+        let policy = |statements| json!({ "Version": "2012-10-17", "Statement": statements }).to_string();
+        let user = user_with_policy(&server, &policy(statements)).await;
+        if is_of_bucket {
+            statement["Principal"] = json!({ "AWS": "arn:aws:iam::000000000000:user/u" });
+            assert_eq!(
+                server.send("PUT", "/bkt?policy", &[], policy(vec![statement]).as_bytes()).await.status,
+                204
+            );
+        }
+        for (permission, status) in [("READ", 403), ("WRITE", 200)] {
+            let grant = format!("<Grantee><ID>{TENANT}</ID></Grantee><Permission>{permission}</Permission>");
+            let body =
+                logging::status("bkt", &format!("<TargetGrants><Grant>{grant}</Grant></TargetGrants>"));
+            let signer = (&user, SignedPayload::of(body.as_bytes()));
+            let reply = server.send_by(signer, "PUT", "/bkt?logging", &[], body.as_bytes()).await;
+            assert_eq!(reply.status, status, "{effect} {action} {permission}");
+        }
     }
 }

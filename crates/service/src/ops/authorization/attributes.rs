@@ -12,7 +12,6 @@ use crate::ops::OperationContext;
 use crate::ops::RequestContext;
 use crate::ops::object::ObjectRef;
 use crate::policy;
-use crate::policy::PolicyDocument;
 use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
@@ -88,8 +87,7 @@ impl OperationContext<'_> {
         Box::pin(self.authorize_attribute(RequestedAttribute::Acl(&headers))).await
     }
 
-    /// Refuses grants for access logs if the caller's own policies deny them for this key. The policy of the
-    /// target applies when a log is written.
+    /// Refuses grants for access logs that the caller must not make in this request, or in an upload to the key of a log.
     pub(in crate::ops) async fn authorize_log_grants(
         &self,
         target: &BucketName,
@@ -105,19 +103,17 @@ impl OperationContext<'_> {
         let context = RequestContext { request: &request, ..*self.context };
         let buckets = self.buckets.borrow().clone();
         let authorizer = Authorizer { service: self.service, context: &context, buckets: &buckets };
-        // Without a condition on ACLs, a Deny of uploads is about something else, such as their encryption.
-        let upload = authorizer.any_policy(None, PolicyDocument::uses_grants).then_some("s3:PutObject");
-        for action in upload.into_iter().chain(["s3:PutObjectAcl"]) {
-            let permission = RequiredPermission::new(action, Some(target), Some(key));
-            let grantees = authorizer.grantees(&permission, None, None).await?;
-            if !authorizer.with_request(
-                &permission,
-                None,
-                RequestedChange::default(),
-                &grantees,
-                policy::is_not_denied,
-            ) {
-                self.context.log_denial(&permission);
+        let own = required_permissions(&self.operation_request, self.context.request);
+        let on_log = ["s3:PutObject", "s3:PutObjectAcl"]
+            .map(|action| RequiredPermission::new(action, Some(target), Some(key)));
+        for (permission, is_new) in
+            own.iter().map(|own| (own, false)).chain(on_log.iter().map(|on_log| (on_log, true)))
+        {
+            let change = RequestedChange { is_new, ..RequestedChange::default() };
+            let loaded = authorizer.load_target(permission, change).await?;
+            let grantees = authorizer.grantees(permission, loaded.as_ref(), None).await?;
+            if authorizer.with_request(permission, loaded.as_ref(), change, &grantees, policy::forbids_acl) {
+                self.context.log_denial(permission);
                 return Err(Error::new(ErrorCode::AccessDenied));
             }
         }

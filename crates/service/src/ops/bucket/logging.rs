@@ -10,6 +10,7 @@ use crate::ops::OperationContext;
 use crate::ops::Service;
 use crate::s3::acl::RequestedAcl;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::logging::LogKeySource;
 use crate::s3::logging::Logging;
 use crate::s3::logging::LoggingRequest;
 use crate::s3::name::BucketName;
@@ -50,16 +51,33 @@ pub async fn put(
         let owner = &source.record.owner;
         grants =
             call.resolve_acl(&RequestedAcl::Grants(request.grants), owner, owner).await?.unwrap_or_default();
-        // The key stands for those of all logs. If it is invalid, no log can be written.
-        if let (Ok(target), Ok(key)) =
-            (BucketName::new(request.bucket.as_str()), ObjectKey::new(format!("{}0", request.prefix)))
-        {
-            Box::pin(call.authorize_log_grants(&target, &key, &grants)).await?;
-        }
     }
     let LoggingRequest { bucket: target, prefix, format, .. } = request;
     let logging = BucketLogging(Logging { bucket: target, prefix, grants, format });
+    Box::pin(authorize_grants(call, &source, &logging.0)).await?;
     call.configure(bucket, |row| row.configure(&logging)).await
+}
+
+/// Authorizes the grants for the key that a log would get now.
+async fn authorize_grants(
+    call: &OperationContext<'_>,
+    source: &Bucket,
+    logging: &Logging,
+) -> Result<(), Error> {
+    let (row, now) = (&source.record, call.service.clock.now());
+    let account = call.service.iam.account_of(&row.owner).await?;
+    let key = |account| {
+        logging.key(
+            &LogKeySource { account, region: &row.region, bucket: &row.name, day: now },
+            now,
+            &"0".repeat(16),
+        )
+    };
+    match (BucketName::new(&logging.bucket), account.map(key).map(ObjectKey::new)) {
+        (Ok(target), Some(Ok(key))) => call.authorize_log_grants(&target, &key, &logging.grants).await,
+        // No log can be written.
+        _ => Ok(()),
+    }
 }
 
 /// Checks that a bucket can receive logs. Returns whether ACLs are enabled in it.
