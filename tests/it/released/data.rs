@@ -184,6 +184,11 @@ impl Deployment {
         self.server = Some(Program::start(self.directory.path(), self.answers.volumes, settings));
     }
 
+    /// Waits for the repairs that the fixture of a killed server has queued.
+    pub fn wait_for_repairs(&self) {
+        admin::wait_for(self, "redundancy", |reply| reply["queued"] == 0);
+    }
+
     /// Waits for the pass that follows a start. A stop while it moves a blob would leave surplus copies.
     fn wait_for_rebalance(&self) {
         let is_moving = |job: &Value| {

@@ -20,6 +20,7 @@ fn restore_from_trash(deployment: &mut Deployment) {
     }
     let deleted = admin.request("GET", "/admin/v1/buckets/deleted/trash/entries").send();
     assert!(deleted.text().contains(r#""key":"part""#), "{}", deleted.text());
+    deployment.wait_for_repairs();
     deployment.stop();
     deployment.check("after the restore");
 }
