@@ -108,6 +108,39 @@ fn check_trusted(certificate: &CertificateDer<'_>, time: UnixTime) -> Result<(),
     }
 }
 
+/// Verifies the signature of a handshake, also with a certificate of X.509 version 1, which rustls cannot read.
+fn verify_tls12(
+    message: &[u8],
+    certificate: &CertificateDer<'_>,
+    signature: &DigitallySignedStruct,
+) -> Result<HandshakeSignatureValid, TlsError> {
+    let algorithms = super::provider().signature_verification_algorithms;
+    if ParsedCertificate::try_from(certificate).is_ok() {
+        return rustls::crypto::verify_tls12_signature(message, certificate, signature, &algorithms);
+    }
+    let named = algorithms.mapping.iter().filter(|(scheme, _)| *scheme == signature.scheme);
+    let named = named.flat_map(|(_, algorithms)| *algorithms);
+    match ChainLink::parse(certificate)?.has_made(signature.signature(), message, named) {
+        true => Ok(HandshakeSignatureValid::assertion()),
+        false => Err(CertificateError::BadSignature.into()),
+    }
+}
+
+/// The same for TLS 1.3.
+fn verify_tls13(
+    message: &[u8],
+    certificate: &CertificateDer<'_>,
+    signature: &DigitallySignedStruct,
+) -> Result<HandshakeSignatureValid, TlsError> {
+    let algorithms = super::provider().signature_verification_algorithms;
+    if ParsedCertificate::try_from(certificate).is_ok() {
+        return rustls::crypto::verify_tls13_signature(message, certificate, signature, &algorithms);
+    }
+    let key = ChainLink::parse(certificate)?.fields.subject_public_key_info.to_der();
+    let key = key.map_err(|_| ChainError::Encoding)?;
+    rustls::crypto::verify_tls13_signature_with_raw_key(message, &key.into(), signature, &algorithms)
+}
+
 impl ServerCertVerifier for ServerVerifier {
     fn verify_server_cert(
         &self,
@@ -141,7 +174,7 @@ impl ServerCertVerifier for ServerVerifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, TlsError> {
-        rustls::crypto::verify_tls12_signature(message, certificate, signature, &self.algorithms)
+        verify_tls12(message, certificate, signature)
     }
 
     fn verify_tls13_signature(
@@ -150,7 +183,7 @@ impl ServerCertVerifier for ServerVerifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, TlsError> {
-        rustls::crypto::verify_tls13_signature(message, certificate, signature, &self.algorithms)
+        verify_tls13(message, certificate, signature)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
@@ -229,16 +262,7 @@ impl ServerCertVerifier for DatabaseVerifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, TlsError> {
-        let algorithms = super::provider().signature_verification_algorithms;
-        if ParsedCertificate::try_from(certificate).is_ok() {
-            return rustls::crypto::verify_tls12_signature(message, certificate, signature, &algorithms);
-        }
-        let named = algorithms.mapping.iter().filter(|(scheme, _)| *scheme == signature.scheme);
-        let named = named.flat_map(|(_, algorithms)| *algorithms);
-        match ChainLink::parse(certificate)?.has_made(signature.signature(), message, named) {
-            true => Ok(HandshakeSignatureValid::assertion()),
-            false => Err(CertificateError::BadSignature.into()),
-        }
+        verify_tls12(message, certificate, signature)
     }
 
     fn verify_tls13_signature(
@@ -247,13 +271,7 @@ impl ServerCertVerifier for DatabaseVerifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, TlsError> {
-        let algorithms = super::provider().signature_verification_algorithms;
-        if ParsedCertificate::try_from(certificate).is_ok() {
-            return rustls::crypto::verify_tls13_signature(message, certificate, signature, &algorithms);
-        }
-        let key = ChainLink::parse(certificate)?.fields.subject_public_key_info.to_der();
-        let key = key.map_err(|_| ChainError::Encoding)?;
-        rustls::crypto::verify_tls13_signature_with_raw_key(message, &key.into(), signature, &algorithms)
+        verify_tls13(message, certificate, signature)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
