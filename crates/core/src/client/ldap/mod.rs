@@ -18,6 +18,7 @@ use crate::config::Dn;
 use crate::config::LdapSettings;
 use crate::config::LoginAttribute;
 use crate::config::SearchFilter;
+use crate::s3::date;
 use crate::tls;
 use crate::tls::ClientFiles;
 use crate::tls::Connector;
@@ -30,8 +31,15 @@ use connection::SearchScope;
 const ID_ATTRIBUTES: [&str; 3] = ["objectGUID", "nsUniqueId", "entryUUID"];
 
 /// Attributes that [`is_disabled`] reads.
-const STATE_ATTRIBUTES: [&str; 4] =
-    ["userAccountControl", "accountExpires", "nsAccountLock", "pwdAccountLockedTime"];
+const STATE_ATTRIBUTES: [&str; 7] = [
+    "userAccountControl",
+    "accountExpires",
+    "nsAccountLock",
+    "pwdAccountLockedTime",
+    "pwdEndTime",
+    "krbPrincipalExpiration",
+    "shadowExpire",
+];
 
 /// List of attributes for a search that needs none.
 const NO_ATTRIBUTES: [&str; 1] = ["1.1"];
@@ -309,11 +317,27 @@ fn is_disabled(entry: &LdapEntry, now: Timestamp) -> bool {
     /// Active Directory counts steps of 100 ns from 1601. Zero means never.
     const SECONDS_BEFORE_1970: u64 = 11_644_473_600;
     let number = |name| entry.text(name)?.parse::<u64>().ok();
+    let has_passed = |name| entry.text(name).and_then(generalized_time).is_some_and(|expiry| expiry <= now);
     number("userAccountControl").is_some_and(|flags| flags & DISABLED != 0)
         || number("accountExpires")
             .is_some_and(|end| end != 0 && end / 10_000_000 <= now.as_secs() + SECONDS_BEFORE_1970)
         || entry.text("nsAccountLock").is_some_and(|text| text.eq_ignore_ascii_case("true"))
         || entry.text("pwdAccountLockedTime") == Some("000001010000Z")
+        || has_passed("pwdEndTime")
+        || has_passed("krbPrincipalExpiration")
+        // It counts days from 1970. Zero is ambiguous, and tools write it for "never".
+        || number("shadowExpire").is_some_and(|day| day != 0 && day <= now.as_secs() / (24 * 60 * 60))
+}
+
+/// Reads a date of LDAP (RFC 4517, 3.3.13). Minutes and seconds are optional, and a fraction is ignored.
+fn generalized_time(text: &str) -> Option<Timestamp> {
+    let (local, zone) = text.split_at(text.find(['Z', '+', '-'])?);
+    let digits = format!("{:0<14}", local.split(['.', ',']).next()?);
+    let [year, month, day, hour, minute, second] =
+        [0..4, 4..6, 6..8, 8..10, 10..12, 12..14].map(|at| digits.get(at));
+    let zone =
+        if zone == "Z" { zone.to_owned() } else { format!("{}:{:0<2}", zone.get(..3)?, zone.get(3..)?) };
+    date::parse_iso(&format!("{}-{}-{}T{}:{}:{}{zone}", year?, month?, day?, hour?, minute?, second?))
 }
 
 #[cfg(test)]

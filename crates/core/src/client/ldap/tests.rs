@@ -25,6 +25,15 @@ fn each_kind_of_directory_can_disable_an_account() {
         ("nsaccountlock", "TRUE", true),
         ("pwdAccountLockedTime", "000001010000Z", true),
         ("pwdAccountLockedTime", "20260101000000Z", false),
+        ("pwdEndTime", "20270115080000Z", true),
+        ("pwdEndTime", "20270115080001.5Z", false),
+        ("pwdEndTime", "2027011509+01", true),
+        ("pwdEndTime", "202701150800-0030", false),
+        ("pwdEndTime", "é+é", false),
+        ("krbPrincipalExpiration", "20200101000000Z", true),
+        ("shadowExpire", "20833", true),
+        ("shadowExpire", "20834", false),
+        ("shadowExpire", "-1", false),
     ] {
         assert_eq!(is_disabled(&entry(&[(name, value)]), now), expected, "{name}: {value}");
     }
