@@ -90,6 +90,9 @@ pub async fn assume(
     let role = AssumableRole::find(service, &input.role_arn).await?.ok_or_else(|| denied(ACTIONS[0]))?;
     let SessionTags { tags, transitive } = SessionTags::of(&claims)?;
     tag::check(&tags)?;
+    if let Some(refusal) = refusal_of_omitted(&claims) {
+        return Err(Error::with(ErrorCode::InvalidIdentityToken, refusal));
+    }
     let mut keys = condition_keys(&claims, &provider);
     keys.push((PROVIDER_KEY.to_owned(), provider.arn(role.account)));
     let all_keys = with_jwt_keys(account, keys.clone());
@@ -147,6 +150,19 @@ pub(super) fn with_jwt_keys(account: AccountId, mut keys: Tags) -> Tags {
     let more: Tags = keys.iter().filter_map(renamed).collect();
     keys.extend(more);
     keys
+}
+
+/// Returns why a token is refused that says that it leaves a claim out, as those of Entra ID do with more than 200 groups. A Deny
+/// on that claim would have no effect.
+pub(super) fn refusal_of_omitted(claims: &Claims) -> Option<String> {
+    let named = claims.all.get("_claim_names").and_then(|names| names.as_object());
+    let named = named.into_iter().flat_map(|names| names.keys().map(String::as_str));
+    let flagged = claims.all.contains_key("hasgroups").then_some("groups");
+    let omitted: String =
+        named.chain(flagged).find(|name| !claims.all.contains_key(*name))?.chars().take(64).collect();
+    Some(format!(
+        "The token leaves out the claim {omitted:?}, which policies may depend on. Let the provider send fewer values in it, or none."
+    ))
 }
 
 /// Returns whether the account of a role has registered a provider for this issuer.

@@ -38,3 +38,15 @@ fn only_providers_of_the_main_account_set_the_keys_of_minio() {
     assert_eq!(values(AccountId::MAIN, &claims, "jwt:groups"), ["a", "b"]);
     assert_eq!(values(AccountId::new(7).unwrap(), &claims, "jwt:groups"), [""; 0]);
 }
+
+#[test]
+fn a_token_that_leaves_a_claim_out_is_refused() {
+    let is_refused = |claims: Value| {
+        let all = serde_json::from_value(claims).unwrap();
+        refusal_of_omitted(&Claims { subject: String::new(), audience: String::new(), all }).is_some()
+    };
+    assert!(is_refused(json!({ "_claim_names": { "groups": "src1" } })));
+    assert!(is_refused(json!({ "hasgroups": true })));
+    assert!(!is_refused(json!({ "_claim_names": { "groups": "src1" }, "groups": ["from UserInfo"] })));
+    assert!(!is_refused(json!({ "roles": ["staff"] })));
+}

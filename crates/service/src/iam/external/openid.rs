@@ -138,7 +138,10 @@ impl IamService {
     pub(in crate::iam) async fn check_configured_providers(&self) -> Vec<String> {
         let mut reasons = Vec::new();
         for provider in self.sources.providers.iter().chain(&self.sources.console) {
-            reasons.extend(provider.documents(self.clock.now(), KeyFreshness::Cached).await.err());
+            match provider.documents(self.clock.now(), KeyFreshness::Cached).await {
+                Ok(documents) => reasons.extend(documents.unusable_issuer()),
+                Err(reason) => reasons.push(reason),
+            }
         }
         reasons
     }
@@ -251,6 +254,9 @@ async fn policies_for(
     provider: &OpenIdProvider,
     claims: &Claims,
 ) -> Result<(Vec<String>, Option<String>), Error> {
+    if let Some(refusal) = web_identity::refusal_of_omitted(claims) {
+        return Ok((Vec::new(), Some(refusal)));
+    }
     let exists = async |name: &str| service.add_named_policy(name, &mut EntityPolicies::default()).await;
     let claim = match &provider.settings.policies {
         OpenIdPolicies::Claim(claim) => claim,
@@ -277,7 +283,11 @@ async fn policies_for(
     }
     let refusal = policies.is_empty().then(|| match names.is_empty() {
         true => format!("The token has no claim {claim} with the names of policies."),
-        false => format!("No name in the claim {claim} of the token is the name of a policy."),
+        false => {
+            let shown =
+                Vec::from_iter(names.iter().take(10).map(|name| name.chars().take(64).collect::<String>()));
+            format!("No name in the claim {claim} of the token is the name of a policy. It has {shown:?}.")
+        }
     });
     Ok((policies, refusal))
 }

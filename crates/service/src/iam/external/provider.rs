@@ -61,6 +61,16 @@ pub(super) struct ProviderDocuments {
     keys: Option<KeySet>,
 }
 
+impl ProviderDocuments {
+    /// Returns why no token can have the issuer of the provider, if that is a template for many tenants.
+    pub(super) fn unusable_issuer(&self) -> Option<String> {
+        let issuer = &self.metadata.issuer;
+        issuer.contains("{tenantid}").then(|| {
+            format!("nobody can sign in with the issuer {issuer}; put the id of your tenant into the URL of the provider")
+        })
+    }
+}
+
 #[derive(Default)]
 struct DocumentCache {
     /// The last documents, and the time when they were fetched.
