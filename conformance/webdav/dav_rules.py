@@ -153,6 +153,12 @@ def hidden_keys(site: Site) -> None:
     keys = ["/top", "a//b", "a/./c", "a/../d", "a/e\x01", "a/seen", "both/x", "both/x.txt", "both/x/y"]
     for key in keys:
         person.s3("PUT", key, key.encode())
+        if key == "both/x":
+            equal(person.request("PUT", f"/{person.home}/both/x/y")[0], 400, "a key below a file")
+            person.s3("DELETE", key)
+    equal(person.request("PUT", f"/{person.home}/both/x")[0], 400, "a file with the name of a folder")
+    # Only the operator's restore puts a file beside a folder of its name.
+    site.place.type(f"holdall trash restore {person.home}/both/x")
     drive = person.dav
     equal((drive.names(), drive.names("a/"), drive.names("both/")), (["a/", "both/"], ["seen"], ["x.txt", "x/"]))
     drive("MKCOL", "other", 201)
@@ -224,13 +230,15 @@ def earlier_deletions(site: Site) -> None:
     equal(person.dav.names("a/"), ["f"])
 
 
-@check("a full trash leaves no available bytes")
+@check("saves take no available bytes, and a trash full of deleted files leaves none")
 def full_trash(site: Site) -> None:
     drive, query = site.person(quota=MIB).dav, b'<propfind xmlns="DAV:"><prop><quota-available-bytes/></prop></propfind>'
-    for status in (201, 204, 204):
+    for status in (201, *[204] * 9):
         drive("PUT", "f", status, bytes(400_000))
     equal(drive.facts("", query), {"quota-available-bytes": str(MIB - 400_000)})
-    drive("PUT", "f", 204, bytes(400_000))
+    for name in "abc":
+        drive("PUT", name, 201, bytes(400_000))
+        drive("DELETE", name, 204)
     drive("PUT", "g", 507, b"x")
     equal(drive.facts("", query), {"quota-available-bytes": "0"})
 
@@ -372,13 +380,20 @@ def html(site: Site) -> None:
 
 @check("a long listing has every name once, whatever falls on the ends of its pages")
 def listing(site: Site) -> None:
-    person = site.person()
+    # Only a plain bucket takes a file beside a folder of its name.
+    def put(path: str) -> None:
+        client = site.place.client()
+        with contextlib.closing(client.connection):
+            equal(client.request("PUT", f"/listing{path}")[0], 200, path)
+
+    put("")
     keys = [f"d/{number:03}{end}" for number in range(150) for end in ("", " a", ".b", "/c", "/d", "0")[number % 3:]]
     with ThreadPoolExecutor(8) as threads:
-        list(threads.map(lambda key: person.s3("PUT", key), keys))
+        list(threads.map(put, (f"/{key}" for key in keys)))
     names = {key[2:6] if key[5:6] == "/" else key[2:] for key in keys if len(key) > 5}
-    equal(person.dav.names("d/"), sorted(names))
-    equal(person.dav("PROPFIND", "d", 207, depth="1").headers["transfer-encoding"], "chunked")
+    drive = Dav(site.port, *dav.ROOT)
+    equal(drive.names("listing/d/"), sorted(names))
+    equal(drive("PROPFIND", "listing/d", 207, depth="1").headers["transfer-encoding"], "chunked")
 
 
 @check("chunks arrive in any order, can be listed and replaced, and become a file only if they are complete")

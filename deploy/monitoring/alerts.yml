@@ -36,6 +36,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has hit a defect"
           runbook: docs/alerts.md#holdalldefect
+      - alert: HoldallDegraded
+        expr: holdall_healthy == 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is degraded"
+          runbook: docs/alerts.md#holdalldegraded
 
       # Does it work, and fast?
       - alert: HoldallErrors

@@ -121,6 +121,24 @@ tests:
       - alertname: HoldallDefect
         eval_time: 90m
 
+  - name: the status stays degraded
+    interval: 1m
+    input_series:
+      - series: holdall_healthy{job="holdall", instance="a:9001"}
+        values: 1x9 0x60 1x20
+    alert_rule_test:
+      - alertname: HoldallDegraded
+        eval_time: 30m
+      - alertname: HoldallDegraded
+        eval_time: 45m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: holdall, instance: "a:9001"}
+            exp_annotations:
+              summary: a:9001 is degraded
+              runbook: docs/alerts.md#holdalldegraded
+      - alertname: HoldallDegraded
+        eval_time: 80m
+
   # One request in ten fails on each server: with an error, because of a limit, and because the feature does not exist.
   - name: errors, and replies that look like errors
     interval: 1m

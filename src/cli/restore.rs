@@ -113,6 +113,9 @@ pub(super) fn run(args: &RestoreArgs) -> anyhow::Result<()> {
     follow(&mut remote, &args.remote, started, (!plan.creates_bucket).then_some(undo))
 }
 
+/// Notes that a plan shows.
+const NOTES_MAX: usize = 20;
+
 /// Sums up the pages of the preview. The request gets the time as a date, so that it does not move.
 fn preview(
     remote: &mut AdminClient,
@@ -135,6 +138,9 @@ fn preview(
             all.extend(more);
             all.truncate(EXAMPLES_MAX);
         }
+        // Each page repeats the notes on the whole restore.
+        let own = Vec::from_iter(page.notes.into_iter().filter(|note| !all.notes.contains(note)));
+        all.notes.extend(own.into_iter().take(NOTES_MAX.saturating_sub(all.notes.len())));
         all.next = page.next;
     }
     Ok(all)

@@ -18,6 +18,8 @@ use super::volume::table_of;
 use holdall_core::base::Timestamp;
 use holdall_core::sys::clock::Clock as _;
 use holdall_core::sys::clock::SystemClock;
+use holdall_front::api::admin::components::ComponentReport;
+use holdall_front::api::admin::components::ComponentState;
 use holdall_front::api::admin::engines::EngineStatus;
 use holdall_front::api::admin::engines::FullStatus;
 use holdall_front::api::admin::protection::ProtectionReport;
@@ -60,6 +62,7 @@ fn show(args: &StatusArgs) -> anyhow::Result<ExitCode> {
         |engines| shared_screen(status, engines, now),
     );
     full.recovery.iter().for_each(|report| add_recovery(&mut text, report, now));
+    add_components(&mut text, &full.components);
     args.remote.print(&full, text)?;
     Ok(if status.healthy { ExitCode::SUCCESS } else { ExitCode::from(DEGRADED) })
 }
@@ -93,6 +96,24 @@ fn screen(status: &Status, protection: Option<&ProtectionReport>, now: Timestamp
     }
     let is_counting = protection.is_some_and(|report| report.data_tolerance.is_none());
     layout((status, is_counting), facts, &tables, now)
+}
+
+/// Counts the components by their state, and names those whose state is unknown. The reasons name the failing ones.
+fn add_components(text: &mut Lines, components: &[ComponentReport]) {
+    if components.is_empty() {
+        return;
+    }
+    let with = |state| components.iter().filter(move |component| component.state == state);
+    let states = [ComponentState::Ok, ComponentState::Failing, ComponentState::Unknown];
+    let counts = states.map(|state| format!("{} {}", with(state).count(), state.name()));
+    text.gap();
+    text.push(format_args!("{:<14}{}", "components", counts.join(", ")));
+    let name =
+        |it: &ComponentReport| format!("{} {}", it.kind.replace('_', " "), it.name).trim_end().to_owned();
+    let unknown: Vec<String> = with(ComponentState::Unknown).map(name).collect();
+    if !unknown.is_empty() {
+        text.push(format_args!("{:<14}{}", "not proven", unknown.join(", ")));
+    }
 }
 
 /// Describes the age of the newest backup, and of the newest that was read completely.

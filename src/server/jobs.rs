@@ -11,9 +11,11 @@ use super::services::CertificateJob;
 use super::services::Dependency;
 use super::services::DependencyJob;
 use super::sign_in::DirectoryJob;
+use super::task_senders::SenderCheck;
 use holdall_core::config::LiveSetting;
 use holdall_core::sys::disk::has_temporary_directory;
 use holdall_core::tls::ListenerTls;
+use holdall_front::api::admin::HealthJob;
 use holdall_front::api::admin::ReplicationControl;
 use holdall_jobs::jobs::AccessLogJob;
 use holdall_jobs::jobs::ArchiveJob;
@@ -58,6 +60,7 @@ pub(super) fn start(
     (store, targets, replication): (&Arc<Store>, &Arc<EventTargets>, &ReplicationControl),
     tls: Option<Arc<ListenerTls>>,
     heartbeat: Option<HeartbeatJob>,
+    health: HealthJob,
     machine: &Machine,
 ) -> Result<JobRunner, Error> {
     if store.health().is_trial() {
@@ -90,8 +93,9 @@ pub(super) fn start(
         jobs.extend(DirectoryJob::new(&service).map(|job| on_primary(Box::new(job))));
         jobs.extend(events());
         jobs.extend(certificates.map(|job| Box::new(job) as Box<dyn Job>));
+        let senders = SenderCheck(Arc::clone(&service));
         jobs.push(on_primary(Box::new(replication.job(Arc::clone(&store_for_jobs), service))));
-        jobs.extend(recovery_jobs(&store_for_jobs, scrub_interval.clone()));
+        jobs.extend(recovery_jobs(&store_for_jobs, senders, scrub_interval.clone()));
         match store_for_jobs.maintenance().read_protection_interval() {
             Some(interval) => jobs.extend([
                 Box::new(RecheckJob::new(Arc::clone(&store_for_jobs))) as Box<dyn Job>,
@@ -110,18 +114,23 @@ pub(super) fn start(
             ]),
         }
         jobs.extend(heartbeat.map(|job| Box::new(job) as Box<dyn Job>));
+        jobs.push(Box::new(health));
         jobs
     };
     run(store, machine, make)
 }
 
 /// Returns the jobs for the trash, restores, backups and the second site.
-fn recovery_jobs(store: &Arc<Store>, scrub_interval: LiveSetting<Duration>) -> Vec<Box<dyn Job>> {
+fn recovery_jobs(
+    store: &Arc<Store>,
+    senders: SenderCheck,
+    scrub_interval: LiveSetting<Duration>,
+) -> Vec<Box<dyn Job>> {
     let store = || Arc::clone(store);
     let mut jobs: Vec<Box<dyn Job>> = vec![
         Box::new(TrashJob::new(store())),
         Box::new(OnPrimary(store(), Box::new(RestoreJob::new(store())))),
-        Box::new(OnPrimary(store(), Box::new(FileTaskJob::new(store())))),
+        Box::new(OnPrimary(store(), Box::new(FileTaskJob::new(store(), Box::new(senders))))),
         Box::new(BucketIndexJob::new(store())),
         Box::new(BackupJob::new(store())),
         Box::new(RescueJob::new(store())),

@@ -42,6 +42,7 @@ mod roster;
 mod services;
 mod sign_in;
 mod storage;
+mod task_senders;
 pub mod telemetry;
 mod trace_variables;
 mod traces;
@@ -224,8 +225,8 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
     let targets = Arc::new(EventTargets::of_settings(&config.events.targets));
     let replication = ReplicationControl::new(&machine.clock);
     let live_settings = LiveSettings::new(config, &machine.metrics);
-    let work = (&store, &targets, &replication);
-    let jobs = jobs::start(&live_settings, &service, work, tls.clone(), heartbeat, &machine)?;
+    let (work, health) = ((&store, &targets, &replication), admin::HealthJob::default());
+    let jobs = jobs::start(&live_settings, &service, work, tls.clone(), heartbeat, health.clone(), &machine)?;
     if is_moving {
         opened.close_reads();
     }
@@ -239,7 +240,7 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
     let (registry, connect) = (jobs.registry(), migration::connect);
     let backend = Arc::new(ServerControl::new(&store, &service, registry, targets, replication, connect));
     let state = admin_state(&store, &is_stopping, authenticator, backend).with_left_out(left_out);
-    let state = Arc::new(state.with_pipeline(&pipeline));
+    let state = health.watch(state.with_pipeline(&pipeline));
     let pages = pages.start(config, (&pipeline, state.clone()), &machine, tls.as_ref())?;
     let admin = admin::start(admin_listener, tls.filter(|_| config.tls.admin), state);
     let admin = admin.map_err(|error| Error::Listener { which: "admin", address: admin_address, error })?;

@@ -32,6 +32,7 @@ pub(super) struct PageListeners {
     site: PublicSite,
     addresses: PublicAddresses,
     fingerprint: String,
+    cors_origins: Vec<String>,
 }
 
 impl PageListeners {
@@ -48,8 +49,9 @@ impl PageListeners {
             (address(&webdav)?, address(&console)?.map(|address| address.port()));
         site.webdav = webdav_address.map(|address| (own.clone(), address.port()));
         let addresses = PublicAddresses { own, console: console_url, console_port };
-        let fingerprint = config.webdav.fingerprint.clone();
-        Ok(Self { websites, console, webdav, webdav_address, site, addresses, fingerprint })
+        let (fingerprint, cors_origins) =
+            (config.webdav.fingerprint.clone(), config.webdav.cors_origins.clone());
+        Ok(Self { websites, console, webdav, webdav_address, site, addresses, fingerprint, cors_origins })
     }
 
     /// Starts the listeners, and returns them with their names.
@@ -85,6 +87,7 @@ impl PageListeners {
             pipeline: Arc::clone(pipeline),
             addresses: self.addresses,
             fingerprint: self.fingerprint,
+            cors_origins: self.cors_origins,
         });
         start("WebDAV", self.webdav, &|listener| api::webdav::start(Arc::clone(&webdav), listener))?;
         Ok(started)

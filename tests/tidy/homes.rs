@@ -64,6 +64,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
         "prometheus",
         &[
             "sys/metrics.rs",
+            "sys/metrics_health.rs",
             "sys/metrics_load.rs",
             "sys/metrics_protection.rs",
             "sys/metrics_recovery.rs",

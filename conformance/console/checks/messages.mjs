@@ -172,7 +172,7 @@ async function undoAfterUpload(visitor) {
   await visitor.sees("Undo");
   await server.fill(person.home, { "a.txt": "new" });
   await visitor.click("Undo");
-  await visitor.sees("A new file has the name “a.txt”. The deleted one is under “Older versions”");
+  await visitor.sees("A new file has the name “a.txt”. The deleted one stays in the trash");
   await visitor.lists("a.txt", "b.txt");
   assert.equal(await server.text(person.home, "a.txt"), "new");
 }
@@ -232,12 +232,16 @@ async function fullTrash(visitor) {
   try {
     const person = await server.person("bo", { quota: 1000 });
     const owner = await signIn(visitor, server, person);
-    await owner.until(async () => assert.match(String((await server.send("PUT", person.home, "a.txt", { body: "x".repeat(400), credentials: person.credentials })).body), /TrashFull/));
+    const { credentials } = person;
+    await owner.until(async () => {
+      const written = await server.send("PUT", person.home, "a.txt", { body: "x".repeat(400), credentials });
+      await server.send("DELETE", person.home, "a.txt", { credentials });
+      assert.match(String(written.body), /TrashFull/);
+    });
     await upload(owner, "b.txt", "b");
     await owner.sees("The trash is full. Empty it");
     await owner.click("Open the trash");
     await owner.sees("has room for 1 kB");
-    await owner.sees("Older versions of files take");
     await owner.picture("full-trash");
     await owner.click("Empty the trash");
     await owner.answer("Empty the trash");

@@ -6,6 +6,7 @@ use super::given::Given;
 use super::setting::PLAIN;
 use super::setting::Setting;
 use super::site::url;
+use super::wire::cors_origins;
 
 /// Settings of the listener for WebDAV and sync clients.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -16,9 +17,11 @@ pub struct WebDavSettings {
     pub url: Option<String>,
     /// Text that tells sync clients that the data was rolled back; empty without the setting.
     pub fingerprint: String,
+    /// Origins whose web pages may use the listener.
+    pub cors_origins: Vec<String>,
 }
 
-pub(super) const WEBDAV: [Setting; 3] = [
+pub(super) const WEBDAV: [Setting; 4] = [
     Setting {
         key: "webdav.address",
         variable: "HOLDALL_WEBDAV_ADDRESS",
@@ -44,6 +47,16 @@ pub(super) const WEBDAV: [Setting; 3] = [
         default: "none",
         allowed: "a text without spaces, such as the date",
         apply: |config, given| given.visible().map(|text| config.webdav.fingerprint = text.to_owned()),
+        ..PLAIN
+    },
+    Setting {
+        key: "webdav.cors_origins",
+        variable: "HOLDALL_WEBDAV_CORS_ORIGINS",
+        meaning: "Origins whose web pages may use WebDAV with a password that the person gives them",
+        default: "off",
+        allowed: "origins with at most one * each, such as https://*.example.com, or off",
+        many: true,
+        apply: |config, given| cors_origins(given).map(|origins| config.webdav.cors_origins = origins),
         ..PLAIN
     },
 ];

@@ -88,13 +88,13 @@ pub(super) fn apply_region(config: &mut Config, given: &Given) -> Option<()> {
 }
 
 pub(super) fn apply_cors_origins(config: &mut Config, given: &Given) -> Option<()> {
+    cors_origins(given).map(|origins| config.cors_origins = origins)
+}
+
+pub(super) fn cors_origins(given: &Given) -> Option<Vec<String>> {
     let origins = given.list().iter().filter(|origin| *origin != "off");
     let origins = origins.map(|origin| origin.trim_end_matches('/').to_ascii_lowercase());
-    given
-        .list()
-        .iter()
-        .all(|origin| is_origin_pattern(origin))
-        .then(|| config.cors_origins = origins.collect())
+    given.list().iter().all(|origin| is_origin_pattern(origin)).then(|| origins.collect())
 }
 
 /// Returns whether a text has only characters of origins, and at most one `*`.

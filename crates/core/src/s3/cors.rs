@@ -137,7 +137,8 @@ pub fn allowed<'a>(rules: &'a [CorsRule], request: &CorsRequest<'_>) -> Option<C
 }
 
 /// Returns whether a pattern with at most one `*` matches a text.
-fn matches(pattern: &str, text: &str) -> bool {
+#[doc(hidden)]
+pub fn matches(pattern: &str, text: &str) -> bool {
     match pattern.split_once('*') {
         Some((start, end)) => text.strip_prefix(start).is_some_and(|rest| rest.ends_with(end)),
         None => pattern == text,

@@ -17,6 +17,7 @@ use prometheus::Registry;
 use prometheus::TextEncoder;
 use prometheus::core::Collector;
 
+use super::metrics_health::HealthGauges;
 use super::metrics_load::LoadMetrics;
 use super::metrics_protection::ProtectionGauges;
 use super::metrics_recovery::RecoveryGauges;
@@ -117,6 +118,8 @@ pub struct Metrics {
     pub protection: ProtectionGauges,
     #[doc(hidden)]
     pub recovery: RecoveryGauges,
+    #[doc(hidden)]
+    pub health: HealthGauges,
     #[doc(hidden)]
     pub load: LoadMetrics,
 }
@@ -420,6 +423,7 @@ impl Metrics {
             servers: gauges("holdall_servers", "Running servers that share the engines", &[])?,
             protection: ProtectionGauges::new(&registry)?,
             recovery: RecoveryGauges::new(&registry)?,
+            health: HealthGauges::new(&registry)?,
             load: LoadMetrics::new(&registry)?,
             registry,
         };
@@ -561,6 +565,7 @@ impl Metrics {
 
     /// Returns all metrics in the text format of Prometheus.
     pub fn render(&self) -> String {
+        self.health.expire();
         let mut text = Vec::new();
         // Encoding into memory fails only for malformed metrics, which `new` would have rejected.
         let _ = TextEncoder::new().encode(&self.registry.gather(), &mut text);

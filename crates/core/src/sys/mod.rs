@@ -13,6 +13,7 @@ pub mod entropy;
 pub mod failpoint;
 pub mod machine;
 pub mod metrics;
+pub mod metrics_health;
 mod metrics_load;
 mod metrics_protection;
 mod metrics_recovery;

@@ -14,9 +14,10 @@ impl std::fmt::Display for Error {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { operation, what, kind } = self;
         match kind {
-            MetadataErrorKind::Refused(_) | MetadataErrorKind::Trial | MetadataErrorKind::NotPrimary => {
-                kind.fmt(f)
-            }
+            MetadataErrorKind::Refused(_)
+            | MetadataErrorKind::Trial
+            | MetadataErrorKind::NotPrimary
+            | MetadataErrorKind::NameConflict(_) => kind.fmt(f),
             MetadataErrorKind::Database(_) => write!(f, "cannot {operation} {what}: {kind}"),
             _ if what.is_empty() => write!(f, "metadata {operation}: {kind}"),
             _ => write!(f, "metadata {operation} {what}: {kind}"),
@@ -77,6 +78,9 @@ pub(super) enum MetadataErrorKind {
     /// This site is a standby, or its standby has taken over.
     #[error("this site refuses changes, because another one is the primary")]
     NotPrimary,
+    /// A name in a home or team folder would be both a file and a folder.
+    #[error("{0}")]
+    NameConflict(String),
     /// The replicas are being opened.
     #[error("the replicas are being opened")]
     Opening,
@@ -171,6 +175,7 @@ impl Error {
             | MetadataErrorKind::Refused(_)
             | MetadataErrorKind::Trial
             | MetadataErrorKind::NotPrimary
+            | MetadataErrorKind::NameConflict(_)
             | MetadataErrorKind::Opening
             | MetadataErrorKind::Silence => ReplicaFault::None,
         }
@@ -224,6 +229,17 @@ impl Error {
     #[doc(hidden)]
     pub const fn is_not_primary(&self) -> bool {
         matches!(self.kind, MetadataErrorKind::NotPrimary)
+    }
+
+    #[doc(hidden)]
+    pub fn name_conflict(reason: String) -> Self {
+        Self::new("commit", "", MetadataErrorKind::NameConflict(reason))
+    }
+
+    /// Returns whether a change was refused because a name would be both a file and a folder.
+    #[doc(hidden)]
+    pub const fn is_name_conflict(&self) -> bool {
+        matches!(self.kind, MetadataErrorKind::NameConflict(_))
     }
 
     pub(super) fn opening() -> Self {

@@ -22,6 +22,7 @@ struct FileSubject {
     key: String,
     keys: Vec<String>,
     id: String,
+    recursive: bool,
 }
 
 /// Answers a call. There is one line for each.
@@ -54,10 +55,12 @@ async fn about(
     (method, name): (&str, &str),
     subject: FileSubject,
 ) -> Result<Reply, Error> {
-    let FileSubject { bucket, key, keys, id } = &subject;
+    let FileSubject { bucket, key, keys, id, recursive } = &subject;
     match (method, name) {
         ("POST", "versions") => return Ok(reply(&json!({ "versions": files.versions(bucket, key).await? }))),
-        ("POST", "shares") => return Ok(reply(&json!({ "shares": files.recipients(bucket, key).await? }))),
+        ("POST", "shares") => {
+            return Ok(reply(&json!({ "shares": files.recipients(bucket, key, *recursive).await? })));
+        }
         ("PUT", "shares") => {
             return Ok(reply(&json!({ "id": files.share(bucket, key, call.document()?).await? })));
         }

@@ -89,7 +89,8 @@ pub async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, 
     let id = name.strip_prefix("share-links/");
     match (method, name, id) {
         ("GET", "share-links", _) => {
-            let links = share_link::list_own(service, &call.context).await?;
+            let mut links = share_link::list_own(service, &call.context).await?;
+            links.extend(Box::pin(call.service.files(&call.context).await?.foreign_links()).await?);
             Ok(reply(&json!({ "links": describe_all(call, &links).await? })))
         }
         ("POST", "share-links", _) => create(call).await,

@@ -9,6 +9,7 @@ use zeroize::Zeroizing;
 use super::Arrival;
 use super::Gateway;
 use super::admitted::AdmittedValues;
+use super::request::Request;
 use super::request::latin1;
 use super::signed_host;
 use crate::auth::AuthenticatedForm;
@@ -247,7 +248,7 @@ impl Proof for BasicCredentials<'_> {
         };
         let missing =
             || Error::with(ErrorCode::MissingAuthenticationToken, "Sign in with a name and a password.");
-        let (login, secret) = basic_credentials(arrival).ok_or_else(|| challenge(missing()))?;
+        let (login, secret) = basic_credentials(arrival.request).ok_or_else(|| challenge(missing()))?;
         let checked = gateway.service.iam().authenticate_basic(&login, &secret, arrival.client.address).await;
         let basic = checked.map_err(challenge)?;
         let values = AdmittedValues::new(gateway, arrival, &basic.caller);
@@ -270,9 +271,8 @@ impl Proof for BasicCredentials<'_> {
     }
 }
 
-fn basic_credentials(arrival: &Arrival<'_>) -> Option<(String, Secret)> {
-    let (scheme, encoded) =
-        std::str::from_utf8(arrival.request.bytes("authorization")?).ok()?.split_once(' ')?;
+pub(crate) fn basic_credentials(request: &Request<'_>) -> Option<(String, Secret)> {
+    let (scheme, encoded) = std::str::from_utf8(request.bytes("authorization")?).ok()?.split_once(' ')?;
     let bytes =
         Zeroizing::new(BASE64.decode(encoded.trim()).ok().filter(|_| scheme.eq_ignore_ascii_case("basic"))?);
     // Older clients send ISO 8859-1.

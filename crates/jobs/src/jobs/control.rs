@@ -74,6 +74,8 @@ struct Shared {
     /// Time and progress when this process started or continued the pass.
     since: (Instant, Progress),
     last_finished: Option<Timestamp>,
+    /// End of the last step that this process has run, if the job had no error then.
+    last_success: Option<Timestamp>,
     last_error: Option<String>,
     /// Reason why a part of the work cannot be done, while the steps go on with the rest.
     obstacle: Option<String>,
@@ -100,6 +102,7 @@ impl JobControl {
             started: None,
             since: (now, Progress::default()),
             last_finished: None,
+            last_success: None,
             last_error: None,
             obstacle: None,
             used_until: now,
@@ -288,6 +291,19 @@ impl JobControl {
                 pause
             }
         }
+    }
+
+    /// Records the end of a step as a success, unless the job has an error or has not run.
+    pub(super) fn note_step(&self) {
+        let mut shared = self.shared.lock();
+        let has_run = !shared.is_held && !shared.is_paused();
+        if has_run && shared.last_error.is_none() && shared.obstacle.is_none() {
+            shared.last_success = Some(self.clock.now());
+        }
+    }
+
+    pub(super) fn last_success(&self) -> Option<Timestamp> {
+        self.shared.lock().last_success
     }
 
     /// Waits while the job is paused.

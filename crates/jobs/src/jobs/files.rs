@@ -1,5 +1,6 @@
 //! Finishes the tasks of the file layer that their requests have left, and deletes old reports of failures.
 
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,6 +12,7 @@ use super::worker::StepFuture;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::file_tasks::TaskSender;
+use crate::store::records::FileTask;
 
 /// Time between two looks at the tasks. The job takes a task that has not advanced for so long.
 const PAUSE: Duration = Duration::from_secs(5);
@@ -18,16 +20,26 @@ const PAUSE: Duration = Duration::from_secs(5);
 /// Time for which a task with failures stays.
 const REPORT_TIME: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
+/// Boxed future of [`TaskAuthority::sender`].
+pub type SenderFuture<'a> = Pin<Box<dyn Future<Output = Result<Option<TaskSender>, Error>> + 'a>>;
+
+/// Knows the credentials and policies of those who have started tasks.
+pub trait TaskAuthority {
+    /// Returns the sender in whose name a task continues, or `None` if it must end.
+    fn sender<'a>(&'a self, task: &'a FileTask) -> SenderFuture<'a>;
+}
+
 /// Runs the tasks of the file layer.
 pub struct FileTaskJob {
     store: Arc<Store>,
+    authority: Box<dyn TaskAuthority>,
     /// Ids of the tasks that the job has taken.
     taken: Vec<String>,
 }
 
 impl FileTaskJob {
-    pub const fn new(store: Arc<Store>) -> Self {
-        Self { store, taken: Vec::new() }
+    pub fn new(store: Arc<Store>, authority: Box<dyn TaskAuthority>) -> Self {
+        Self { store, authority, taken: Vec::new() }
     }
 
     /// Does one step of each task, so a small task does not wait for a large one.
@@ -40,7 +52,9 @@ impl FileTaskJob {
                 if task.has_ended() && age > REPORT_TIME {
                     tasks.dismiss(row).await?;
                 } else if !task.has_ended() && (age >= PAUSE || taken.contains(&task.id)) {
-                    match tasks.advance(&row, &TaskSender::root()).await {
+                    let step =
+                        async { tasks.advance(&row, self.authority.sender(&task).await?.as_ref()).await };
+                    match step.await {
                         Ok(after) => {
                             control.advance(0, after.map_or(0, |after| after.done.saturating_sub(task.done)))
                         }

@@ -101,6 +101,12 @@ impl JobRegistry {
         Ok(())
     }
 
+    /// Returns the time of the last step that a job has done on this server without an error.
+    #[doc(hidden)]
+    pub fn last_success_of(&self, name: &str) -> Option<Timestamp> {
+        self.jobs.read().iter().find(|control| control.name() == name)?.last_success()
+    }
+
     pub(super) fn add(&self, control: Arc<JobControl>) {
         self.jobs.write().push(control);
     }

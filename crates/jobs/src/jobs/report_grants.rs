@@ -4,8 +4,6 @@
 use std::borrow::Cow;
 
 use crate::meta::records;
-use crate::meta::records::AccountPublicAccess;
-use crate::meta::records::BucketPublicAccess;
 use crate::policy;
 use crate::policy::AccessRequest;
 use crate::policy::ConditionContext;
@@ -17,7 +15,6 @@ use crate::s3::acl::GranteeAccount;
 use crate::s3::acl::grant_headers;
 use crate::store::Error;
 use crate::store::Store;
-use crate::store::identity_keys;
 
 /// The grants of a report, as the headers of an upload.
 pub(super) struct ReportGrants {
@@ -40,7 +37,7 @@ impl ReportGrants {
                 grantees.push(GranteeAccount { names, is_owner: *id == target.owner });
             }
         }
-        let is_blocked = grants.iter().any(Grant::is_public) && blocks_public_acls(store, target).await?;
+        let is_blocked = store.blocks_grants(target, grants).await?;
         Ok(Self { headers: grant_headers(grants, &[&target.owner]), grantees, is_blocked })
     }
 
@@ -75,13 +72,4 @@ impl RequestValues for ReportGrants {
     fn grantees(&self) -> &[GranteeAccount] {
         &self.grantees
     }
-}
-
-/// Returns whether the bucket or its account blocks public ACLs. A bucket whose block was never changed does.
-async fn blocks_public_acls(store: &Store, bucket: &records::Bucket) -> Result<bool, Error> {
-    let of_account =
-        store.identities().get::<AccountPublicAccess>(&identity_keys::public_access(&bucket.owner)).await?;
-    let of_bucket = bucket.configuration::<BucketPublicAccess>()?;
-    Ok(of_account.is_some_and(|row| row.record.0.block_acls)
-        || of_bucket.is_none_or(|set| set.0.unwrap_or_default().block_acls))
 }

@@ -241,6 +241,7 @@ async fn run(
         let rest = control.finish_step(outcome, pause);
         state_writer.report(&control, is_running);
         if is_running {
+            control.note_step();
             state_writer.save(job.as_ref(), &control, was_requested || rest > Duration::ZERO).await;
         }
         let until = timer::now() + rest;

@@ -192,14 +192,15 @@ impl IamService {
         self.add_policies(account, &user.policies, &mut policies).await?;
         self.add_shares(account, &user.id, &mut policies).await?;
         let mut is_in_disabled_group = false;
-        for name in &user.groups {
-            match self.record::<records::Group>(&identity_keys::group(account, name)).await? {
-                Some(group) if group.is_disabled => is_in_disabled_group = true,
-                Some(group) => {
-                    self.add_policies(account, &group.policies, &mut policies).await?;
-                    self.add_shares(account, &group.id, &mut policies).await?;
+        for group in self.memberships(account, &user).await? {
+            self.add_policies(account, &self.policies_in_force(account, &group).await?, &mut policies)
+                .await?;
+            match group.is_disabled {
+                true => {
+                    is_in_disabled_group |=
+                        user.groups.iter().any(|name| name.eq_ignore_ascii_case(&group.name))
                 }
-                None => {}
+                false => self.add_shares(account, &group.id, &mut policies).await?,
             }
         }
         // On MinIO, the member of a disabled group also loses its other policies.

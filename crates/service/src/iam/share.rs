@@ -2,25 +2,38 @@
 //!
 //! The shares of a user and of its groups become one more policy of that user. So they apply to every client, and a Deny, a
 //! boundary or a session policy limits them like any other permission. `ops::files` decides who may share.
+//!
+//! A share is checked whenever its recipient is loaded: it gives nothing while its owner is disabled, or after the access key
+//! that has made it has ended.
 
 use std::collections::HashSet;
 
+use serde_json::Value;
 use serde_json::json;
 
 use super::Error;
 use super::IamService;
+use super::RequestContext;
 use super::document::limit_exceeded;
 use super::id;
+use super::lineage::InheritedLimits;
 use super::load_caller::PolicySet;
+use super::login;
 use super::name::Name;
+use super::share_link::VISITOR_KEY;
 use super::share_link::literal;
 use super::transaction::IamTransaction;
 use super::transaction::no_such;
 use crate::base::AccountId;
 use crate::base::BucketId;
 use crate::base::Caller;
+use crate::base::CredentialSource;
+use crate::base::Lineage;
 use crate::base::Principal;
+use crate::base::Timestamp;
+use crate::s3::date;
 use crate::s3::error_code::ErrorCode;
+use crate::store::RowKey;
 use crate::store::Transaction;
 use crate::store::file_keys;
 use crate::store::identity_keys;
@@ -31,8 +44,11 @@ use crate::store::records::User;
 use crate::store::sharing::BINDINGS_MAX;
 use crate::store::sharing::is_folder;
 
-/// Shares that one user or group can get.
+/// Team folders of one user or group, and the weight of the shares that its first sender can give it.
 const SHARES_MAX: usize = 500;
+
+/// Rows of one recipient that a transaction reads: all that the limits allow, with room for simultaneous calls.
+const ROWS_MAX: usize = SHARES_MAX * 4;
 
 /// Attempts to commit a share while its file or folder changes.
 pub(super) const ATTEMPTS_MAX: usize = 16;
@@ -41,34 +57,76 @@ pub(super) const ATTEMPTS_MAX: usize = 16;
 const CHANGES: [&str; 4] =
     ["s3:PutObject", "s3:PutObjectTagging", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts"];
 
+/// A share that gives access now.
+struct ActiveShare {
+    id: String,
+    share: FileShare,
+    /// Expiry date of the access key that has made it.
+    expires: Option<Timestamp>,
+}
+
 /// Returns the policy that gives the access of these shares.
-fn policy(shares: &[(String, FileShare)]) -> String {
-    let mut statements = Vec::new();
-    for (_, FileShare { bucket, key, may_change, .. }) in shares {
-        let bucket = format!("arn:aws:s3:::{bucket}");
-        let pattern = literal(key) + if is_folder(key) { "*" } else { "" };
-        let mut actions = vec!["s3:GetObject", "s3:GetObjectTagging"];
-        actions.extend(CHANGES.iter().filter(|_| *may_change));
-        statements
-            .push(json!({ "Effect": "Allow", "Action": actions, "Resource": format!("{bucket}/{pattern}") }));
-        // All links and shares of a folder end with its marker, so a recipient can only delete what is inside.
-        let inside = literal(key) + if is_folder(key) { "?*" } else { "" };
-        let deletion = json!({ "Effect": "Allow", "Action": "s3:DeleteObject", "Resource": format!("{bucket}/{inside}") });
-        statements.extend(may_change.then_some(deletion));
-        let mut on_bucket = json!({ "Effect": "Allow", "Action": ["s3:ListBucket", "s3:GetBucketLocation"], "Resource": bucket });
-        if !key.is_empty() {
-            on_bucket["Condition"] = json!({ "StringLike": { "s3:prefix": pattern } });
-        }
-        // A listing with the name of a file as its prefix would also show longer names.
-        statements.extend(is_folder(key).then_some(on_bucket));
-    }
+fn policy(shares: &[ActiveShare]) -> String {
+    let statements = Vec::from_iter(shares.iter().flat_map(statements));
     json!({ "Version": "2012-10-17", "Statement": statements }).to_string()
+}
+
+fn statements(ActiveShare { share, expires, .. }: &ActiveShare) -> Vec<Value> {
+    let FileShare { bucket, key, may_change, .. } = share;
+    let bucket = format!("arn:aws:s3:::{bucket}");
+    let pattern = literal(key) + if is_folder(key) { "*" } else { "" };
+    let mut actions = vec!["s3:GetObject", "s3:GetObjectTagging"];
+    actions.extend(CHANGES.iter().filter(|_| *may_change));
+    let mut statements =
+        vec![json!({ "Effect": "Allow", "Action": actions, "Resource": format!("{bucket}/{pattern}") })];
+    // All links and shares of a folder end with its marker, so a recipient can only delete what is inside.
+    let inside = literal(key) + if is_folder(key) { "?*" } else { "" };
+    let deletion =
+        json!({ "Effect": "Allow", "Action": "s3:DeleteObject", "Resource": format!("{bucket}/{inside}") });
+    statements.extend(may_change.then_some(deletion));
+    let mut on_bucket =
+        json!({ "Effect": "Allow", "Action": ["s3:ListBucket", "s3:GetBucketLocation"], "Resource": bucket });
+    if !key.is_empty() {
+        on_bucket["Condition"] = json!({ "StringLike": { "s3:prefix": pattern } });
+    }
+    // A listing with the name of a file as its prefix would also show longer names.
+    statements.extend(is_folder(key).then_some(on_bucket));
+    for statement in &mut statements {
+        if !share.allows_links() {
+            statement["Condition"]["Null"] = json!({ VISITOR_KEY: "true" });
+        }
+        // No row changes when a key expires, so a cached recipient would keep the share.
+        if let Some(expires) = expires {
+            statement["Condition"]["DateLessThan"] = json!({ "aws:CurrentTime": date::iso(*expires) });
+        }
+    }
+    statements
+}
+
+/// Refuses a share that its recipient has no room for. A sender may take as much as it leaves free for all others, so nobody
+/// can use up the room of a person. Team folders have a limit of their own.
+fn require_room(known: &[(String, FileShare)], new: &FileShare) -> Result<(), Error> {
+    fn sender(share: &FileShare) -> Option<&str> {
+        share.owner.as_ref().map(|(_, id)| id.as_str())
+    }
+    // Each request of the recipient has the keys of all its shares in its policies.
+    let weight = |is_counted: &dyn Fn(&FileShare) -> bool| -> usize {
+        let counted = known.iter().filter(|(_, share)| is_counted(share));
+        counted.map(|(_, share)| 1 + literal(&share.key).len() / 256).sum()
+    };
+    let own = weight(&|share| sender(share) == sender(new));
+    let of_kind = weight(&|share| share.owner.is_some() == new.owner.is_some());
+    if own + of_kind < SHARES_MAX * 2 {
+        Ok(())
+    } else {
+        Err(limit_exceeded("SharesPerRecipient", SHARES_MAX))
+    }
 }
 
 /// Deletes the shares that a user or group has got, in the transaction that deletes it.
 pub(super) async fn delete_all(transaction: &mut IamTransaction<'_>, recipient: &str) -> Result<(), Error> {
     let prefix = file_keys::shares_for(transaction.call.account, recipient);
-    for (row, _) in transaction.scan::<Empty>(prefix, SHARES_MAX * 2).await? {
+    for (row, _) in transaction.scan::<Empty>(prefix, ROWS_MAX).await? {
         transaction.delete(row);
     }
     Ok(())
@@ -81,9 +139,28 @@ pub(super) async fn rename(
     name: &str,
 ) -> Result<(), Error> {
     let prefix = file_keys::shares_for(transaction.call.account, recipient);
-    for (row, _) in transaction.scan::<Empty>(prefix, SHARES_MAX * 2).await? {
+    for (row, _) in transaction.scan::<Empty>(prefix, ROWS_MAX).await? {
         if let Some(share) = transaction.read::<FileShare>(row.clone()).await? {
             transaction.put_row(row, &FileShare { recipient: name.to_owned(), ..share });
+        }
+    }
+    Ok(())
+}
+
+/// Gives the shares that a user has made its new name, in the transaction that renames it.
+pub(super) async fn rename_owner(transaction: &mut IamTransaction<'_>, user: &User) -> Result<(), Error> {
+    let store = &transaction.call.service.store;
+    let Some(home) = login::read(transaction, &user.id).await?.home else { return Ok(()) };
+    let Some(home) = store.buckets().get_by_name(&home.bucket).await? else { return Ok(()) };
+    for key in store.sharing().keys(home.record.id, "").await? {
+        for id in store.sharing().get(home.record.id, &key).await?.shares {
+            let share = transaction.read::<FileShare>(file_keys::share(&id)).await?;
+            if let Some(share) =
+                share.filter(|share| share.owner.as_ref().is_some_and(|(_, id)| *id == user.id))
+            {
+                let owner = Some((user.name.clone(), user.id.clone()));
+                transaction.put_row(file_keys::share(&id), &FileShare { owner, ..share });
+            }
         }
     }
     Ok(())
@@ -110,40 +187,102 @@ impl IamService {
         Ok(self.shares_for(account, recipient).await?.chunks(6).map(policy).collect())
     }
 
-    /// Returns the shares of a user or group with their ids, without those whose owner was deleted.
-    async fn shares_for(
+    /// Returns all rows of the shares of a user or group, with their ids.
+    async fn share_rows(
         &self,
         account: AccountId,
         recipient: &str,
     ) -> Result<Vec<(String, FileShare)>, Error> {
-        let (mut shares, mut owners) = (Vec::new(), HashSet::new());
-        let prefix = file_keys::shares_for(account, recipient);
-        for (row, stored) in self.store.identities().scan::<FileShare>(prefix, None, SHARES_MAX * 2).await? {
-            if let Some((_, owner)) =
-                stored.record.owner.as_ref().filter(|(_, owner)| !owners.contains(owner))
-            {
-                if self.record::<Empty>(&identity_keys::login(account, owner)).await?.is_none() {
-                    continue;
-                }
-                owners.insert(owner.clone());
+        let mut shares = Vec::new();
+        let add =
+            |row: &RowKey, share| shares.extend(file_keys::share_in(row).map(|id| (id.to_owned(), share)));
+        self.for_each_row(file_keys::shares_for(account, recipient), add).await?;
+        Ok(shares)
+    }
+
+    /// Returns those of them that give access now.
+    async fn shares_for(&self, account: AccountId, recipient: &str) -> Result<Vec<ActiveShare>, Error> {
+        let (mut shares, mut checked) = (Vec::new(), Vec::<(_, Option<InheritedLimits>)>::new());
+        for (id, share) in self.share_rows(account, recipient).await? {
+            let origin = (share.owner.clone(), share.lineage.clone());
+            let index = checked.iter().position(|(known, _)| *known == origin).unwrap_or(checked.len());
+            if index == checked.len() {
+                checked.push((origin, self.check_share(account, &share).await?));
             }
-            shares.extend(file_keys::share_in(&row).map(|id| (id.to_owned(), stored.record)));
+            shares.extend(checked[index].1.as_ref().map(|limits| ActiveShare {
+                id,
+                share,
+                expires: limits.expires,
+            }));
         }
         Ok(shares)
     }
 
-    /// Returns the enabled groups of a caller.
-    pub(crate) async fn groups_of(&self, caller: &Caller) -> Result<Vec<Group>, Error> {
-        let Principal::User { name, .. } = &caller.principal else { return Ok(Vec::new()) };
-        let mut groups = Vec::new();
-        for name in
-            self.entity::<User>(caller.account, name).await?.map(|user| user.groups).unwrap_or_default()
-        {
-            groups.extend(
-                self.entity::<Group>(caller.account, &name).await?.filter(|group| !group.is_disabled),
-            );
+    /// Returns whether a user or group is a member of a team folder.
+    pub(super) async fn is_team_member(&self, account: AccountId, recipient: &str) -> Result<bool, Error> {
+        Ok(self.share_rows(account, recipient).await?.iter().any(|(_, share)| share.owner.is_none()))
+    }
+
+    /// Returns whether a share gives access now.
+    pub(crate) async fn is_share_in_force(
+        &self,
+        account: AccountId,
+        share: &FileShare,
+    ) -> Result<bool, Error> {
+        Ok(self.check_share(account, share).await?.is_some())
+    }
+
+    /// Returns `None` if the owner of a share, or an access key that has made it, cannot be used.
+    async fn check_share(
+        &self,
+        account: AccountId,
+        share: &FileShare,
+    ) -> Result<Option<InheritedLimits>, Error> {
+        let Some((name, id)) = &share.owner else { return Ok(Some(InheritedLimits::default())) };
+        // Before format 14, a share kept the old name of a renamed owner.
+        let is_disabled =
+            self.entity::<User>(account, name).await?.is_some_and(|user| user.id == *id && user.is_disabled);
+        if is_disabled || self.is_orphan(account, share).await? || self.is_gone(id).await? {
+            return Ok(None);
         }
-        Ok(groups)
+        Box::pin(self.check_lineage(&share.lineage)).await
+    }
+
+    /// Returns whether the owner of a share was deleted.
+    async fn is_orphan(&self, account: AccountId, share: &FileShare) -> Result<bool, Error> {
+        let Some((_, id)) = &share.owner else { return Ok(false) };
+        Ok(self.record::<Empty>(&identity_keys::login(account, id)).await?.is_none())
+    }
+
+    /// Returns the lineage of a share that the caller makes. A new password must not close the folders of other people, so it has
+    /// only access keys.
+    pub(crate) fn share_lineage(&self, context: &RequestContext<'_>) -> Lineage {
+        let mut sources = self.lineage_of(context).lasting().sources;
+        sources.retain(|source| matches!(source, CredentialSource::AccessKey { .. }));
+        Lineage { sources, signed_in: None }
+    }
+
+    /// Deletes the shares of a recipient whose owners were deleted, and returns the others.
+    async fn drop_orphans(
+        &self,
+        account: AccountId,
+        recipient: &str,
+    ) -> Result<Vec<(String, FileShare)>, Error> {
+        let (mut shares, mut transaction, mut orphans) = (Vec::new(), Transaction::new(), 0);
+        let mut owners = HashSet::new();
+        for (id, share) in self.share_rows(account, recipient).await? {
+            if owners.contains(&share.owner) || !self.is_orphan(account, &share).await? {
+                owners.insert(share.owner.clone());
+                shares.push((id, share));
+            } else {
+                transaction.delete(file_keys::share(&id));
+                orphans += 1;
+            }
+        }
+        if orphans > 0 {
+            self.store.identities().commit(transaction).await?;
+        }
+        Ok(shares)
     }
 
     /// Returns the shares that a caller and its groups have got, with their ids.
@@ -153,7 +292,7 @@ impl IamService {
         for group in self.groups_of(caller).await? {
             shares.extend(self.shares_for(caller.account, &group.id).await?);
         }
-        Ok(shares)
+        Ok(shares.into_iter().map(|active| (active.id, active.share)).collect())
     }
 
     /// Returns the shares of a file or folder with their ids.
@@ -193,14 +332,18 @@ impl IamService {
                 "The file or folder belongs to this user already.",
             ));
         }
-        let known = self.shares_for(account, &recipient).await?;
+        let known = self.drop_orphans(account, &recipient).await?;
         let id = match known.iter().find(|(_, known)| known.bucket == share.bucket && known.key == share.key)
         {
-            Some((id, _)) => id.clone(),
-            None if known.len() >= SHARES_MAX => {
-                return Err(limit_exceeded("SharesPerRecipient", SHARES_MAX));
+            Some((id, known)) => {
+                share.may_publish =
+                    share.may_publish.or(known.may_publish.filter(|_| known.may_change == share.may_change));
+                id.clone()
             }
-            None => format!("{account}/{recipient}/{}", id::unique("", self.entropy.as_ref())),
+            None => {
+                require_room(&known, &share)?;
+                format!("{account}/{recipient}/{}", id::unique("", self.entropy.as_ref()))
+            }
         };
         for _ in 0..ATTEMPTS_MAX {
             let (mut transaction, sharing) = (Transaction::new(), self.store.sharing());

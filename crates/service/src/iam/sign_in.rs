@@ -88,9 +88,14 @@ pub async fn sign_in_with(
     let Some(name) = name else { return wrong("*").await };
     let checked =
         service.check_password((account, &name), &credentials.password, context.source_ip, asks_directory);
-    let (user, password) = match checked.await? {
-        Ok(found) => found,
-        Err(arn) => return wrong(arn.as_deref().unwrap_or("*")).await,
+    let (user, password) = match checked.await {
+        Ok(Ok(found)) => found,
+        Ok(Err(arn)) => return wrong(arn.as_deref().unwrap_or("*")).await,
+        // The right passwords of a person of the directory count as wrong ones of a user with the same name.
+        Err(limit) if asks_directory && limit.code == ErrorCode::SlowDown => {
+            return wrong("*").await.or(Err(limit));
+        }
+        Err(error) => return Err(error),
     };
     Box::pin(start_session(service, context, (user, password), credentials.new_password.as_ref(), options))
         .await

@@ -260,11 +260,11 @@ async fn load_principal(call: &IamContext<'_>, arn: &str) -> Result<Source, Erro
         "user" => {
             let user = find::<User>(call, &name, &mut policies).await?;
             policies.extend(shares::<User>(call, &user.id).await?);
-            for group in user.groups.iter().filter_map(|name| Name::existing(name, Name::LONG)) {
-                let row = call.service.store.identities().get::<Group>(&Group::KEY(account, &group)).await?;
-                if let Some(row) = row.filter(|row| !row.record.is_disabled) {
-                    add(call.service, account, &row.record, &mut policies).await?;
-                    policies.extend(shares::<Group>(call, &row.record.id).await?);
+            for mut group in call.service.memberships(account, &user).await? {
+                group.policies = call.service.policies_in_force(account, &group).await?;
+                add(call.service, account, &group, &mut policies).await?;
+                if !group.is_disabled {
+                    policies.extend(shares::<Group>(call, &group.id).await?);
                 }
             }
             caller.arn = user.arn(account);

@@ -163,6 +163,7 @@ pub async fn update(
                 profile::follow(transaction, &old, Some(new)).await?;
             }
             share::rename(transaction, &user.id, new).await?;
+            share::rename_owner(transaction, &user).await?;
         }
         transaction.put(&user);
         Ok(())

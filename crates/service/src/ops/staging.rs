@@ -92,13 +92,10 @@ fn keeps_replaced(store: &Store, bucket: &Bucket) -> Result<bool, crate::store::
 
 /// Returns whether a home or team folder has a trash that is full.
 pub(super) async fn is_trash_full(store: &Store, bucket: &Bucket) -> Result<bool, Error> {
-    match bucket.record.trash_bytes_for_uploads().map_err(crate::store::Error::from)? {
-        Some(bytes_max) => Ok(Box::pin(store.trash().size(bucket.record.id)).await?.bytes > bytes_max),
-        None => Ok(false),
-    }
+    Ok(!store.trash().make_room(&bucket.record).await?)
 }
 
-/// Refuses a change in a home or team folder whose trash is full.
+/// Refuses a change in a home or team folder whose trash is full, before the commit would do so with a less exact reason.
 pub(super) async fn require_room_in_trash(store: &Store, bucket: &Bucket) -> Result<(), Error> {
     if is_trash_full(store, bucket).await? {
         let message = "The trash of this folder is full. It can be emptied in the console.";

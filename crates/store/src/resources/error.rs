@@ -62,6 +62,11 @@ impl From<Error> for s3::error::Error {
                 let message = "This site serves only reads, because another site is the primary";
                 return Self::with(ErrorCode::AccessDenied, message);
             }
+            Error::Metadata(error) if error.is_name_conflict() => {
+                let message =
+                    format!("A name in a home or team folder is either a file or a folder, and {error}.");
+                return Self::with(ErrorCode::InvalidRequest, message);
+            }
             Error::Unavailable { .. } => ErrorCode::ServiceUnavailable,
             Error::Metadata(error) if error.may_pass() => ErrorCode::ServiceUnavailable,
             Error::Overloaded => ErrorCode::SlowDown,

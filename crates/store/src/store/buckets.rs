@@ -51,7 +51,8 @@ impl<'a> BucketCatalog<'a> {
         self.store.buckets.last_known(name.as_str())
     }
 
-    pub(crate) async fn get_by_name(self, name: &str) -> Result<Option<Arc<Bucket>>, Error> {
+    #[doc(hidden)]
+    pub async fn get_by_name(self, name: &str) -> Result<Option<Arc<Bucket>>, Error> {
         let (cache, tracker) = (&self.store.buckets, self.store.metadata.tracker());
         if let Some(row) = cache.get(name, tracker) {
             return Ok(Some(row));

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use futures_util::StreamExt as _;
 use futures_util::stream;
 
+use super::ObjectIndex;
 use crate::base::BucketId;
 use crate::base::Caller;
 use crate::base::Identity;
@@ -65,7 +66,7 @@ pub struct TaskSender {
 }
 
 impl TaskSender {
-    /// Returns the root user, as which the job continues tasks.
+    /// Returns the root user, as which tasks of earlier formats continue.
     pub fn root() -> Self {
         Self {
             identity: Identity::Authenticated(Arc::new(Caller::main_root(""))),
@@ -217,12 +218,16 @@ impl FileTasks<'_> {
         }
     }
 
-    /// Does the next step of a task, and returns its new state. A task that ends without failures is deleted.
-    pub async fn advance(self, row: &RowKey, sender: &TaskSender) -> Result<Option<FileTask>, Error> {
+    /// Does the next step of a task, and returns its new state. A task that ends without failures is deleted. Without a
+    /// sender, the files that are left count as failures.
+    pub async fn advance(self, row: &RowKey, sender: Option<&TaskSender>) -> Result<Option<FileTask>, Error> {
         let Some(stored) = self.store.metadata.get::<FileTask>(row).await? else { return Ok(None) };
         let (before, mut task) = (&stored.record, stored.record.clone());
-        if let (Some(source), Some(target)) =
-            (self.bucket(&before.source).await?, self.bucket(&before.target).await?)
+        if before.has_ended() {
+            return Ok(Some(task));
+        }
+        if let (Some(source), Some(target), Some(sender)) =
+            (self.bucket(&before.source).await?, self.bucket(&before.target).await?, sender)
         {
             TaskStep { store: self.store, task: before, sender, source, target }.run(&mut task).await?;
         } else {
@@ -280,6 +285,10 @@ impl TaskStep<'_> {
             }
         }
         Ok(())
+    }
+
+    const fn objects(&self) -> ObjectIndex<'_> {
+        ObjectIndex { store: self.store, is_task: true }
     }
 
     fn is_rename(&self) -> bool {
@@ -348,7 +357,7 @@ impl TaskStep<'_> {
         let input = RenameInput { bucket: &self.source, from, source, to, retention, owner, cause };
         let check =
             |current: Option<&ObjectHead>| if current.is_none() || item.replaces { Ok(()) } else { Err(()) };
-        match self.store.objects().rename_shared(input, true, None, check).await {
+        match self.objects().rename_shared(input, true, None, check).await {
             Ok(CopyOutcome::Done(_)) => Ok(()),
             Err(UpdateError::Store(error)) => Err(error.into()),
             // Another server may have done the same step.
@@ -384,7 +393,7 @@ impl TaskStep<'_> {
             Some(_) if !item.replaces => Err(false),
             _ => Ok(()),
         };
-        match self.store.objects().copy_object(source, &self.target, to, new, check).await {
+        match self.objects().copy_object(source, &self.target, to, new, check).await {
             Ok(CopyOutcome::Done(_)) | Err(UpdateError::Refused(true)) => Ok(()),
             Err(UpdateError::Store(error)) => Err(error.into()),
             _ => Err(UpdateError::Refused(())),

@@ -38,6 +38,16 @@ pub struct EngineHealth {
     pub damaged: Vec<DamagedPart>,
 }
 
+/// The subject of a problem of a deployment in shared mode.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum EnginePart<'a> {
+    Deployment,
+    /// The database with this name, which is empty for the first one.
+    Database(&'a str),
+    PartStore,
+    Data,
+}
+
 /// Returns the promises that do not hold in a further database.
 fn problems_of(DatabaseSummary { name, state, .. }: &DatabaseSummary) -> impl Iterator<Item = String> {
     let failure =
@@ -75,22 +85,33 @@ impl EngineHealth {
 
     /// Returns the promises that do not hold now, one sentence each.
     pub fn problems(&self) -> Vec<String> {
-        let database = &self.database;
-        let mut problems: Vec<String> = self.is_trial.then(|| TRIAL.to_owned()).into_iter().collect();
-        problems.extend(database.failure.clone());
-        problems
-            .extend((database.failure.is_none() && database.commits_wait).then(|| COMMITS_WAIT.to_owned()));
-        problems.extend(self.part_store_failure.clone());
-        problems.extend(
-            self.write_failure.iter().map(|why| format!("the part store has refused the last write: {why}")),
+        self.problems_by_part().into_iter().map(|(_, problem)| problem).collect()
+    }
+
+    /// Returns the same problems with their subjects.
+    pub fn problems_by_part(&self) -> Vec<(EnginePart<'_>, String)> {
+        let (database, first) = (&self.database, EnginePart::Database(""));
+        let mut problems = Vec::new();
+        let mut add = |part, found: Vec<String>| problems.extend(found.into_iter().map(|it| (part, it)));
+        add(EnginePart::Deployment, Vec::from_iter(self.is_trial.then(|| TRIAL.to_owned())));
+        let waits = || database.commits_wait.then(|| COMMITS_WAIT.to_owned());
+        add(first, Vec::from_iter(database.failure.clone().or_else(waits)));
+        let refused =
+            self.write_failure.iter().map(|why| format!("the part store has refused the last write: {why}"));
+        add(EnginePart::PartStore, self.part_store_failure.iter().cloned().chain(refused).collect());
+        add(first, dangers_of(database).collect());
+        for further in &self.further {
+            add(EnginePart::Database(&further.name), problems_of(further).collect());
+        }
+        add(EnginePart::Deployment, self.setup_mistakes.clone());
+        add(EnginePart::Data, Vec::from_iter(self.is_unverified.then(|| UNVERIFIED.to_owned())));
+        add(EnginePart::Deployment, differing_settings(&self.servers));
+        add(EnginePart::Deployment, self.failed_jobs.clone());
+        add(
+            EnginePart::Deployment,
+            unusable_databases(&self.servers).filter(|_| self.is_readable()).collect(),
         );
-        problems.extend(dangers_of(database).chain(self.further.iter().flat_map(problems_of)));
-        problems.extend(self.setup_mistakes.clone());
-        problems.extend(self.is_unverified.then(|| UNVERIFIED.to_owned()));
-        problems.extend(differing_settings(&self.servers));
-        problems.extend(self.failed_jobs.clone());
-        problems.extend(unusable_databases(&self.servers).filter(|_| self.is_readable()));
-        problems.extend(self.damaged.iter().map(ToString::to_string));
+        add(EnginePart::Data, self.damaged.iter().map(ToString::to_string).collect());
         problems
     }
 }

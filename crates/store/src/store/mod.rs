@@ -36,6 +36,7 @@ pub mod file_ids;
 mod file_locks;
 pub mod file_tasks;
 pub mod folder_marks;
+mod folder_sizes;
 mod health;
 pub mod holds;
 mod identity;
@@ -43,6 +44,7 @@ mod ids;
 pub(crate) mod jobs;
 mod late_write;
 pub(crate) mod objects;
+mod public_acls;
 pub mod receipts;
 mod reconcile;
 pub mod released;
@@ -166,6 +168,7 @@ pub use commit::ReadEpoch;
 pub use commit::UpdateError;
 pub use event_targets::EventTargetTable;
 pub use health::EngineHealth;
+pub use health::EnginePart;
 pub use identity::IdentityStore;
 pub use jobs::JobState;
 pub use jobs::access_logs::AccessLogs;
@@ -272,7 +275,7 @@ impl Store {
 
     /// Returns the operations on objects and their versions.
     pub const fn objects(&self) -> ObjectIndex<'_> {
-        ObjectIndex { store: self }
+        ObjectIndex { store: self, is_task: false }
     }
 
     /// Returns the operations on multipart uploads.

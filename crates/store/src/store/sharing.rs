@@ -3,6 +3,7 @@
 //! The object of a folder is its marker, the empty object whose key ends with a slash.
 
 use crate::base::BucketId;
+use crate::base::Timestamp;
 use crate::meta::Expect;
 use crate::meta::Transaction;
 use crate::meta::keys;
@@ -10,6 +11,7 @@ use crate::meta::keys::files;
 use crate::meta::keys::identity;
 use crate::meta::records::BucketFiles;
 use crate::meta::records::FileShare;
+use crate::meta::records::GrantMove;
 use crate::meta::records::ShareLink;
 use crate::meta::records::SharedPath;
 use crate::s3::operation::Operation;
@@ -25,6 +27,41 @@ pub const BINDINGS_MAX: usize = 2000;
 
 /// Rows that are read at once.
 const PAGE: usize = 1000;
+
+/// The key that takes over the links and shares of another one.
+#[derive(Clone, Copy)]
+pub(in crate::store) enum GrantHeir<'a> {
+    /// The file or folder gets this key.
+    Renamed(&'a str),
+    /// The file is the backup of this one during a save. Only the links and shares that came from there return.
+    Saved(&'a str),
+}
+
+impl<'a> GrantHeir<'a> {
+    const fn key(self) -> &'a str {
+        let (Self::Renamed(key) | Self::Saved(key)) = self;
+        key
+    }
+
+    /// Returns whether a link or share of a list follows.
+    fn takes(self, path: &SharedPath, id: &str) -> bool {
+        match self {
+            Self::Renamed(_) => true,
+            Self::Saved(key) => path.moves.iter().any(|last| last.id == id && last.from == key),
+        }
+    }
+
+    /// Returns the record of a link or share that follows from the key `from`. After a save, it is as if it had stayed.
+    fn move_of(self, path: &SharedPath, id: &str, from: &str, now: Timestamp) -> Option<GrantMove> {
+        let (last, id) = (path.moves.iter().find(|last| last.id == id), id.to_owned());
+        Some(match self {
+            Self::Renamed(_) => {
+                GrantMove { id, from: from.to_owned(), at: now, earlier: last.map(|last| last.at) }
+            }
+            Self::Saved(_) => GrantMove { id, from: String::new(), at: last?.earlier?, earlier: None },
+        })
+    }
+}
 
 /// Operations on the lists of links and shares.
 #[derive(Clone, Copy)]
@@ -116,6 +153,7 @@ impl SharedPaths<'_> {
             path.shares = self.existing(path.shares, files::share).await?;
         }
         edit(&mut path);
+        path.moves.retain(|last| path.links.contains(&last.id) || path.shares.contains(&last.id));
         if length(&path) > 0 {
             transaction.put(files::shared_path(bucket, key), &path);
         }
@@ -152,7 +190,7 @@ impl SharedPaths<'_> {
         self,
         transaction: &mut Transaction,
         from: &VersionedKey<'_>,
-        to: Option<&str>,
+        to: Option<GrantHeir<'_>>,
     ) -> Result<(), Error> {
         if from.bucket().shared::<BucketFiles>()?.is_none() {
             return Ok(());
@@ -193,7 +231,7 @@ impl SharedPaths<'_> {
         loop {
             retry.next_attempt().await?;
             let mut transaction = Transaction::new();
-            self.rebind(&mut transaction, (bucket, from), to).await?;
+            self.rebind(&mut transaction, (bucket, from), to.map(GrantHeir::Renamed)).await?;
             if self.store.try_commit(transaction).await? {
                 return Ok(());
             }
@@ -204,14 +242,15 @@ impl SharedPaths<'_> {
         self,
         transaction: &mut Transaction,
         (bucket, from): (BucketId, &str),
-        to: Option<&str>,
+        heir: Option<GrantHeir<'_>>,
     ) -> Result<(), Error> {
         let path = self.take(transaction, bucket, from).await?;
+        let key_for = |id: &str| heir.filter(|heir| heir.takes(&path, id)).map(GrantHeir::key);
         for id in &path.links {
             let row = identity::share_link(id);
             let Some(link) = self.store.metadata.get::<ShareLink>(&row).await? else { continue };
             transaction.expect_unchanged(row.clone(), Some(link.revision));
-            match to {
+            match key_for(id) {
                 Some(to) => transaction.put(row, &ShareLink { key: to.to_owned(), ..link.record }),
                 None => link.record.rows(id).into_iter().for_each(|row| transaction.delete(row)),
             }
@@ -220,17 +259,23 @@ impl SharedPaths<'_> {
             let row = files::share(id);
             let Some(share) = self.store.metadata.get::<FileShare>(&row).await? else { continue };
             transaction.expect_unchanged(row.clone(), Some(share.revision));
-            match to {
+            match key_for(id) {
                 Some(to) => transaction.put(row, &FileShare { key: to.to_owned(), ..share.record }),
                 None => transaction.delete(row),
             }
         }
-        if let Some(to) = to.filter(|_| path != SharedPath::default()) {
+        if let Some(heir) = heir.filter(|_| path != SharedPath::default()) {
+            let following =
+                |ids: &[String]| Vec::from_iter(ids.iter().filter(|id| heir.takes(&path, id)).cloned());
+            let (links, shares, now) = (following(&path.links), following(&path.shares), self.store.now());
             let join = |target: &mut SharedPath| {
-                target.links.extend(path.links);
-                target.shares.extend(path.shares);
+                target
+                    .moves
+                    .extend(links.iter().chain(&shares).filter_map(|id| heir.move_of(&path, id, from, now)));
+                target.links.extend(links);
+                target.shares.extend(shares);
             };
-            self.edit(transaction, (bucket, to), join).await?;
+            self.edit(transaction, (bucket, heir.key()), join).await?;
         }
         Ok(())
     }

@@ -31,24 +31,28 @@ use super::blobs::reply::BrokenReads;
 use super::blobs::suspect_blobs::SuspectBlobs;
 use super::blobs::uncommitted_blobs::UncommittedBlobs;
 use super::commit::RowLocks;
+use super::folder_sizes::FolderSizes;
 use super::holds::HoldState;
 use super::jobs::events::ReadEvents;
 use super::remote::PartOpener;
 use super::role::RoleCache;
 use super::site::SiteIdentity;
 use super::transfer::incoming::IncomingContent;
+use super::trash::budgets::TrashVerdicts;
 use crate::resources::read_cache::ReadCache;
 use crate::resources::upload_buffers::UploadBuffers;
 use crate::sys::entropy::Entropy;
 use crate::sys::metrics::Metrics;
 
-/// The locks and counters that order commits.
+/// The locks and counters that order commits, and the sums over their results.
 pub(super) struct Commits {
     pub(super) row_locks: RowLocks,
     /// Counter that makes the ids of versions unique that are created at the same commit.
     pub(super) version_counter: AtomicU64,
     /// Orders the entries of the trash that have the same time.
     pub(super) trash_counter: AtomicU32,
+    pub(super) trash_verdicts: TrashVerdicts,
+    pub(super) folder_sizes: FolderSizes,
     /// Number of the newest commit when the store was opened.
     pub(super) opened_at: u64,
 }
@@ -136,6 +140,8 @@ impl Commits {
             row_locks: RowLocks::default(),
             version_counter,
             trash_counter: AtomicU32::default(),
+            trash_verdicts: TrashVerdicts::default(),
+            folder_sizes: FolderSizes::default(),
             opened_at,
         }
     }

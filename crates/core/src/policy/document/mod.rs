@@ -234,6 +234,20 @@ impl PolicyDocument {
             .flat_map(Statement::named_buckets)
     }
 
+    /// Returns the policy without the Allow statements that have an action only by a wildcard, unless they also have `or_has`.
+    /// Both are in lower case. A policy from MinIO stays as it is.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn naming(&self, action: &str, or_has: Option<&str>) -> Self {
+        let mut policy = self.clone();
+        policy.statements.retain(|statement| {
+            statement.effect == Effect::Deny
+                || statement.names_action(action)
+                || or_has.is_some_and(|other| statement.has_action(other))
+        });
+        policy
+    }
+
     /// Returns texts of which one begins the name of each resource for which a statement may allow the action of a request.
     pub(super) fn allowed_prefixes(&self, context: &EvaluationContext<'_>) -> Vec<String> {
         if let Some(policy) = &self.minio {

@@ -52,6 +52,15 @@ impl Statement {
         self.resources.iter().flat_map(Resources::named_buckets)
     }
 
+    /// Returns whether the statement lists an action by its whole name. `action` is in lower case.
+    pub(super) fn names_action(&self, action: &str) -> bool {
+        self.actions
+            .listed()
+            .into_iter()
+            .flatten()
+            .any(|pattern| matches!(pattern, Pattern::Exact(name) if **name == *action))
+    }
+
     /// Returns texts of which one begins the name of each resource of the statement.
     pub(super) fn literal_prefixes(&self) -> Vec<String> {
         self.resources.as_ref().map_or_else(|| vec![String::new()], Resources::literal_prefixes)

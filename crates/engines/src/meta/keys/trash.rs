@@ -36,9 +36,23 @@ pub enum TrashKind {
     Added = 3,
     /// An object got another key. The entry has its content, as that of a deletion has.
     Renamed = 4,
+    /// A file of a home or team folder was deleted, so the next object with its key is another file. The entry has its content.
+    Deleted = 5,
+    /// People have deleted a file for good. The entry has the time and the number of the last one that they no longer see.
+    Purged = 6,
 }
 
 impl TrashKind {
+    /// Returns whether an entry of this kind owns the content of its version.
+    pub const fn has_content(self) -> bool {
+        matches!(self, Self::Removed | Self::Renamed | Self::Deleted)
+    }
+
+    /// Returns whether an entry of this kind has content or metadata that can be restored.
+    pub const fn is_restorable(self) -> bool {
+        !matches!(self, Self::Added | Self::Purged)
+    }
+
     /// Returns the size for which an entry counts. After a rename, the object shares its part files with the entry.
     pub const fn counted_bytes(self, object: &Object) -> u64 {
         if matches!(self, Self::Renamed) && !matches!(object.body.layout, Layout::Inline(_)) {
@@ -94,7 +108,8 @@ impl TrashId {
     fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (at, rest) = bytes.split_first_chunk()?;
         let (number, kind) = rest.split_first_chunk()?;
-        let kinds = [TrashKind::Removed, TrashKind::Changed, TrashKind::Added, TrashKind::Renamed];
+        use TrashKind as K;
+        let kinds = [K::Removed, K::Changed, K::Added, K::Renamed, K::Deleted, K::Purged];
         Some(Self {
             at: Timestamp::from_millis(u64::from_be_bytes(*at)),
             number: u32::from_be_bytes(*number),

@@ -1,12 +1,16 @@
 //! Records of the file layer: shares with people, and tasks that move, copy, delete or restore files.
 
+use std::net::IpAddr;
+
 use serde::Deserialize;
 use serde::Serialize;
 
 use super::Configuration;
 use super::Object;
 use super::Record;
+use crate::base::AccountId;
 use crate::base::BucketId;
+use crate::base::Lineage;
 use crate::base::Timestamp;
 use crate::meta::Row;
 use crate::meta::keys;
@@ -32,9 +36,27 @@ impl Configuration for BucketFiles {
 pub struct SharedPath {
     pub links: Vec<String>,
     pub shares: Vec<String>,
+    /// Those of them that were made for another key, and have followed a rename.
+    pub moves: Vec<GrantMove>,
 }
 
-impl Record for SharedPath {}
+impl Record for SharedPath {
+    const FORMAT: u8 = 2;
+
+    fn added_since(format: u8) -> usize {
+        usize::from(format < 2)
+    }
+}
+
+/// The last rename that a link or share has followed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GrantMove {
+    pub id: String,
+    pub from: String,
+    pub at: Timestamp,
+    /// Time of the rename before that.
+    pub earlier: Option<Timestamp>,
+}
 
 /// Access of a user or group to a file or folder.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,9 +70,43 @@ pub struct FileShare {
     /// Name that the recipient had when the share was written.
     pub recipient: String,
     pub is_group: bool,
+    /// `true` if the recipient may make links. Without a value, those may who can change the files.
+    pub may_publish: Option<bool>,
+    /// The access keys with which the owner has made the share. It ends with them.
+    pub lineage: Lineage,
 }
 
-impl Record for FileShare {}
+impl Record for FileShare {
+    const FORMAT: u8 = 2;
+
+    fn added_since(format: u8) -> usize {
+        if format < 2 { 3 } else { 0 }
+    }
+}
+
+impl FileShare {
+    /// Returns whether the recipient may pass the share on with a link.
+    pub fn allows_links(&self) -> bool {
+        self.may_publish.unwrap_or(self.may_change)
+    }
+}
+
+/// The sender of a [`FileTask`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TaskOrigin {
+    pub account: AccountId,
+    pub arn: String,
+    /// Name and unique id, if the sender is a user or a role.
+    pub entity: Option<(String, String)>,
+    /// Name of the session, if the sender is a role.
+    pub role_session: Option<String>,
+    /// The credentials of the request.
+    pub lineage: Lineage,
+    pub address: Option<IpAddr>,
+    pub is_secure: bool,
+    /// `true` if the policies of that entity have allowed the task without the session of its request, and so must go on allowing it.
+    pub checks_policies: bool,
+}
 
 /// The work of a [`FileTask`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -101,13 +157,15 @@ pub struct FileTask {
     pub failures: Vec<String>,
     /// Sorted fingerprints of the newest authorized files whose rows replication or the archive can write again.
     pub unsettled: Vec<u64>,
+    /// `None` for a task of an earlier format, which continues in the name of the root user.
+    pub origin: Option<TaskOrigin>,
 }
 
 impl Record for FileTask {
-    const FORMAT: u8 = 2;
+    const FORMAT: u8 = 3;
 
     fn added_since(format: u8) -> usize {
-        usize::from(format < 2)
+        usize::from(format < 2) + usize::from(format < 3)
     }
 }
 

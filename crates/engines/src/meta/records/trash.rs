@@ -26,8 +26,8 @@ pub struct BucketTrash {
 }
 
 impl super::Bucket {
-    /// Returns the size of the trash above which the bucket takes no uploads. Homes and team folders have promised to keep
-    /// each entry for its whole time, so their people empty a full trash themselves.
+    /// Returns the size of each budget of the trash. Homes and team folders have promised to keep each deleted file for its whole
+    /// time, so their people empty a full trash themselves.
     #[doc(hidden)]
     pub fn trash_bytes_for_uploads(&self) -> Result<Option<u64>, crate::meta::Error> {
         let trash = self.configuration::<BucketTrash>()?.filter(|trash| trash.owner_may_empty);

@@ -15,6 +15,7 @@ use super::wire::NewReplicationTarget;
 use super::wire::Redundancy;
 use super::wire::ReplicationTarget;
 use super::wire::Volume;
+use crate::base::Timestamp;
 use crate::base::VolumeId;
 use crate::jobs::Command;
 use crate::jobs::lifecycle;
@@ -38,6 +39,12 @@ pub trait AdminBackend: Send + Sync {
 
     /// Returns the status of all jobs.
     fn jobs(&self) -> Result<Vec<Job>, AdminError>;
+
+    /// Returns the time of the last step that a job has done on this server without an error.
+    #[doc(hidden)]
+    fn last_success_of(&self, _job: &str) -> Option<Timestamp> {
+        None
+    }
 
     /// Sends a command to a job.
     fn command(&self, job: &str, command: Command) -> Result<(), AdminError>;

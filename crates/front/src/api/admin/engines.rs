@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde::Serialize;
 
+use super::components::ComponentReport;
 use super::protection::ProtectionReport;
 use super::recovery::wire::RecoveryReport;
 use super::wire::Status;
@@ -19,6 +20,9 @@ use crate::store::KnownServer;
 pub struct FullStatus {
     #[serde(flatten)]
     pub status: Status,
+    /// Servers of earlier releases do not report them.
+    #[serde(default)]
+    pub components: Vec<ComponentReport>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub engines: Option<EngineStatus>,
     #[serde(default, skip_serializing_if = "Option::is_none")]

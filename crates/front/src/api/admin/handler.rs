@@ -71,6 +71,24 @@ pub(super) enum Sender<'a> {
     Administrator(&'a RequestContext<'a>),
 }
 
+impl AdminState {
+    pub(super) async fn volumes(&self) -> Result<Vec<wire::Volume>, AdminError> {
+        let mut volumes = self.backend.volumes().await?;
+        let changes = self.changes.lock().clone();
+        let is_draining = |volume: &wire::Volume| volume.state == "draining";
+        if changes.is_empty() && !volumes.iter().any(is_draining) {
+            return Ok(volumes);
+        }
+        let redundancy = self.backend.redundancy().await?;
+        let jobs = self.backend.jobs()?;
+        for volume in &mut volumes {
+            let change = volume.id.parse().ok().and_then(|id: VolumeId| changes.get(&id));
+            volume.progress = health::progress(volume, change, &jobs, &redundancy);
+        }
+        Ok(volumes)
+    }
+}
+
 impl<'a> AdminRequest<'a> {
     /// Returns the values of the query in the order of `names`. Other parameters are refused.
     pub(super) fn parameters<const N: usize>(
@@ -272,24 +290,8 @@ impl<'a> AdminRequest<'a> {
         Ok(())
     }
 
-    pub(super) async fn volumes(&self) -> Result<Vec<wire::Volume>, AdminError> {
-        let mut volumes = self.state.backend.volumes().await?;
-        let changes = self.state.changes.lock().clone();
-        let is_draining = |volume: &wire::Volume| volume.state == "draining";
-        if changes.is_empty() && !volumes.iter().any(is_draining) {
-            return Ok(volumes);
-        }
-        let redundancy = self.state.backend.redundancy().await?;
-        let jobs = self.state.backend.jobs()?;
-        for volume in &mut volumes {
-            let change = volume.id.parse().ok().and_then(|id: VolumeId| changes.get(&id));
-            volume.progress = health::progress(volume, change, &jobs, &redundancy);
-        }
-        Ok(volumes)
-    }
-
     async fn volume(&self, id: &str) -> Result<LabelledVolume, AdminError> {
-        let volumes = self.volumes().await?;
+        let volumes = self.state.volumes().await?;
         let found = volumes.into_iter().find(|volume| volume.id == id);
         found.map(|volume| labels::labelled(self, volume)).ok_or_else(|| no_volume(id))
     }

@@ -16,9 +16,9 @@ use crate::s3::date;
 /// Advice after a scrub that found problems. Its result stays in the reasons until the next scrub ends.
 const SCRUB_AGAIN: &str = "run `holdall job start scrub` after the repair to check again";
 
-/// Returns the reasons why the server is not healthy, one sentence each. The list is empty if no problem is
-/// known: all acknowledged data has all its copies or shards. `weaker` is the number of complete blobs with too low a parity.
-pub(super) fn reasons(redundancy: &Redundancy, weaker: u64, volumes: &[Volume], jobs: &[Job]) -> Vec<String> {
+/// Returns the problems of the blobs on volumes, one sentence each. The list is empty if all acknowledged data has all its copies
+/// or shards, as far as is known. `weaker` is the number of complete blobs with too low a parity.
+pub(super) fn blob_problems(redundancy: &Redundancy, weaker: u64, jobs: &[Job]) -> Vec<String> {
     let mut reasons = Vec::new();
     if redundancy.lost > 0 {
         let lost = count(redundancy.lost, "blob has", "blobs have");
@@ -56,20 +56,22 @@ pub(super) fn reasons(redundancy: &Redundancy, weaker: u64, volumes: &[Volume], 
             reasons.push(format!("the last scrub (ended {ended}) could not read {unread}; {SCRUB_AGAIN}"));
         }
     }
-    for volume in volumes {
-        let Volume { path, health, reason, metadata, .. } = volume;
-        if !matches!(health.as_str(), "healthy" | "suspect") {
-            let why = reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
-            reasons.push(format!("the volume {path} is {health}{why}"));
-        }
-        if let Some(replica) = metadata
-            && !matches!(replica.role.as_str(), "leader" | "follower")
-        {
-            let why = replica.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
-            reasons.push(format!("the metadata replica on {path} is {}{why}", replica.role));
-        }
+    reasons
+}
+
+/// Returns the problems of a volume and of its metadata replica.
+pub(super) fn volume_problems(Volume { path, health, reason, metadata, .. }: &Volume) -> Vec<String> {
+    let mut reasons = Vec::new();
+    if !matches!(health.as_str(), "healthy" | "suspect") {
+        let why = reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
+        reasons.push(format!("the volume {path} is {health}{why}"));
     }
-    reasons.extend(failed_jobs(jobs));
+    if let Some(replica) = metadata
+        && !matches!(replica.role.as_str(), "leader" | "follower")
+    {
+        let why = replica.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
+        reasons.push(format!("the metadata replica on {path} is {}{why}", replica.role));
+    }
     reasons
 }
 
@@ -116,8 +118,8 @@ fn is_recoding(jobs: &[Job]) -> bool {
     jobs.iter().any(|job| job.name == "recode" && job.state == "running")
 }
 
-/// Returns the same reasons in shared mode. The repair queue has all damage that the scrub has found and that is still there.
-pub(super) fn reasons_of_part_store(redundancy: &Redundancy, jobs: &[Job]) -> Vec<String> {
+/// Returns the problems of the parts in shared mode. The repair queue has all damage that the scrub has found and that is still there.
+pub(super) fn part_problems(redundancy: &Redundancy) -> Vec<String> {
     let mut reasons = Vec::new();
     if redundancy.lost > 0 {
         reasons.push(format!(
@@ -131,40 +133,30 @@ pub(super) fn reasons_of_part_store(redundancy: &Redundancy, jobs: &[Job]) -> Ve
         reasons
             .push(format!("the last scrub (ended {}) could not read {unread}; {SCRUB_AGAIN}", scrub.ended));
     }
-    reasons.extend(failed_jobs(jobs));
     reasons
 }
 
-fn failed_jobs(jobs: &[Job]) -> impl Iterator<Item = String> {
-    jobs.iter().filter(|job| job.state == "failed").map(|job| {
-        let why = job.last_error.as_deref().unwrap_or("the reason is unknown");
-        format!("the job {} failed and will retry: {why}", job.name)
-    })
+/// Returns a reason if the last step of a job has failed.
+pub(super) fn job_problem(job: &Job) -> Option<String> {
+    let why = job.last_error.as_deref().unwrap_or("the reason is unknown");
+    (job.state == "failed").then(|| format!("the job {} failed and will retry: {why}", job.name))
 }
 
-/// Returns a reason for each target whose last delivery failed.
-pub(super) fn failing_event_targets(targets: &[EventTarget]) -> Vec<String> {
-    let reason = |target: &EventTarget| {
-        let (arn, waiting, why) = (&target.arn, target.waiting, target.last_error.as_ref()?);
-        Some(format!("{} for {arn}: {why}", count(waiting, "event waits", "events wait")))
-    };
-    targets.iter().filter_map(reason).collect()
+/// Returns a reason if the last delivery to a target has failed.
+pub(super) fn failing_event_target(target: &EventTarget) -> Option<String> {
+    let (arn, waiting, why) = (&target.arn, target.waiting, target.last_error.as_ref()?);
+    Some(format!("{} for {arn}: {why}", count(waiting, "event waits", "events wait")))
 }
 
-/// Returns a reason for each target without an error that has taken no event in the last minute, although one has waited long.
-pub(super) fn stalled_event_targets(targets: &[EventTarget], now: Timestamp) -> Vec<String> {
+/// Returns a reason if a target without an error has taken no event in the last minute, although one has waited long.
+pub(super) fn stalled_event_target(target: &EventTarget, now: Timestamp) -> Option<String> {
     const WAIT_MAX: Duration = Duration::from_secs(120);
-    let reason = |target: &EventTarget| {
-        let (arn, oldest) = (&target.arn, target.oldest.as_ref()?);
-        let is_idle = target.last_error.is_none() && target.rate <= 0.0;
-        (is_idle && now.since(date::parse_iso(oldest)?) > WAIT_MAX).then(|| {
-            let waiting = count(target.waiting, "event waits", "events wait");
-            format!(
-                "{waiting} for {arn} since {oldest}, and the target has confirmed none in the last minute"
-            )
-        })
-    };
-    targets.iter().filter_map(reason).collect()
+    let (arn, oldest) = (&target.arn, target.oldest.as_ref()?);
+    let is_idle = target.last_error.is_none() && target.rate <= 0.0;
+    (is_idle && now.since(date::parse_iso(oldest)?) > WAIT_MAX).then(|| {
+        let waiting = count(target.waiting, "event waits", "events wait");
+        format!("{waiting} for {arn} since {oldest}, and the target has confirmed none in the last minute")
+    })
 }
 
 /// Returns a reason if events wait because their delivery is paused.

@@ -6,6 +6,11 @@ use crate::api::admin::tests::fake::redundancy;
 use crate::api::admin::tests::fake::replica;
 use crate::api::admin::tests::fake::volume;
 
+fn reasons(redundancy: &Redundancy, weaker: u64, volumes: &[Volume], jobs: &[Job]) -> Vec<String> {
+    let others = volumes.iter().flat_map(volume_problems).chain(jobs.iter().filter_map(job_problem));
+    blob_problems(redundancy, weaker, jobs).into_iter().chain(others).collect()
+}
+
 fn reasons_of(change: impl FnOnce(&mut Redundancy, &mut Volume, &mut Job)) -> Vec<String> {
     let (mut redundancy, mut volume, mut job) = (redundancy(), volume(1, "/mnt/a"), job("repair"));
     change(&mut redundancy, &mut volume, &mut job);
@@ -204,7 +209,7 @@ fn a_target_that_confirms_nothing_for_long_is_a_problem() {
             last_delivered: None,
             last_error: None,
         };
-        stalled_event_targets(&[target], Timestamp::from_secs(1000 + seconds)).len()
+        stalled_event_target(&target, Timestamp::from_secs(1000 + seconds)).iter().count()
     };
     assert_eq!([reasons(120, 0.0), reasons(121, 0.0), reasons(9000, 0.1)], [0, 1, 0]);
 }

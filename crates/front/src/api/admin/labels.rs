@@ -78,7 +78,7 @@ pub(super) fn labelled(request: &AdminRequest<'_>, volume: Volume) -> LabelledVo
 
 /// Returns all volumes with their labels.
 pub(super) async fn list(request: &AdminRequest<'_>) -> Result<LabelledVolumes, AdminError> {
-    let volumes = request.volumes().await?.into_iter();
+    let volumes = request.state.volumes().await?.into_iter();
     Ok(LabelledVolumes { volumes: volumes.map(|volume| labelled(request, volume)).collect() })
 }
 

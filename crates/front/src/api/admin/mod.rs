@@ -15,6 +15,7 @@ mod authenticator;
 mod authorization;
 mod body;
 mod buckets;
+pub mod components;
 pub mod compression;
 mod control;
 mod endpoints;
@@ -23,6 +24,7 @@ mod error;
 mod event_targets;
 mod handler;
 mod health;
+mod health_job;
 pub mod identity;
 pub mod import;
 pub mod labels;
@@ -67,6 +69,7 @@ use crate::tls::Acceptor;
 use crate::tls::ListenerTls;
 use crate::tls::Socket;
 
+use components::HealthRegistry;
 use handler::Changes;
 
 pub use authenticator::AdminAuthenticator;
@@ -76,6 +79,7 @@ pub use control::MembershipChange;
 pub use control::ReplicationCommand;
 pub use error::AdminError;
 pub use error::AdminErrorKind;
+pub use health_job::HealthJob;
 pub use routes::ConsoleRequest;
 pub use routes::answer;
 
@@ -101,6 +105,7 @@ pub struct AdminState {
     authenticator: AdminAuthenticator,
     backend: Arc<dyn AdminBackend>,
     changes: Changes,
+    registry: HealthRegistry,
     /// Its gateway counts wrong credentials. A weak reference, because the listener ends after the store is closed.
     pipeline: Weak<Pipeline>,
     /// It knows the shared engines, and is weak for the same reason.
@@ -127,6 +132,7 @@ impl AdminState {
             authenticator,
             backend,
             changes: Changes::default(),
+            registry: HealthRegistry::default(),
             pipeline,
             store,
             ready_for: None,

@@ -36,6 +36,6 @@ pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, A
     let targets = request.state.backend.replication(command).await?;
     Ok(match status {
         StatusCode::NO_CONTENT => HttpResponse::NoContent().finish(),
-        status => json(status, &report(request, targets).await?),
+        status => json(status, &report(request.state, targets).await?),
     })
 }

@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::AdminError;
 use super::AdminErrorKind;
+use super::AdminState;
 use super::handler::AdminRequest;
 use super::health::count;
 use super::replication_control::find;
@@ -90,12 +91,12 @@ pub struct DroppedFailures {
 
 /// Adds their problems to targets.
 pub(super) async fn report(
-    request: &AdminRequest<'_>,
+    admin: &AdminState,
     targets: Vec<wire::ReplicationTarget>,
 ) -> Result<TargetReports, AdminError> {
     let is_paused =
-        request.state.backend.jobs()?.iter().any(|job| job.name == "replication" && job.state == "paused");
-    let (store, mut reports) = (request.state.store.upgrade(), Vec::new());
+        admin.backend.jobs()?.iter().any(|job| job.name == "replication" && job.state == "paused");
+    let (store, mut reports) = (admin.store.upgrade(), Vec::new());
     // A standby copies nothing, and has no states of the targets.
     let is_primary = match &store {
         Some(store) => store.role().current().await?.is_primary(),

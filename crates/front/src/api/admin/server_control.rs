@@ -18,6 +18,7 @@ use crate::auth::ResolvedCredentials;
 use crate::auth::Secret;
 use crate::base::Caller;
 use crate::base::Identity;
+use crate::base::Timestamp;
 use crate::base::VolumeId;
 use crate::jobs::Command;
 use crate::jobs::EventTargetStatus;
@@ -105,6 +106,10 @@ impl admin::AdminBackend for ServerControl {
 
     fn jobs(&self) -> Result<Vec<wire::Job>, AdminError> {
         Ok(self.jobs.list().into_iter().map(job_document).collect())
+    }
+
+    fn last_success_of(&self, job: &str) -> Option<Timestamp> {
+        self.jobs.last_success_of(job)
     }
 
     fn command(&self, job: &str, command: Command) -> Result<(), AdminError> {

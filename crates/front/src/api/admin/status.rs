@@ -2,13 +2,18 @@
 
 use super::AdminError;
 use super::AdminErrorKind;
+use super::AdminState;
 use super::ReplicationCommand;
+use super::components::ComponentKind;
+use super::components::Evidence;
+use super::components::Survey;
 use super::engines::FullStatus;
 use super::engines::ServerList;
 use super::handler::AdminRequest;
 use super::handler::Sender;
 use super::health;
 use super::protection::ProtectionReport;
+use super::replication_report::TargetReport;
 use super::replication_report::report;
 use super::server_control::redundancy_document;
 use super::wire;
@@ -16,96 +21,183 @@ use crate::s3::date;
 use crate::s3::name::BucketName;
 use crate::s3::notification::LOCAL_TARGET;
 use crate::store;
+use crate::store::EngineHealth;
+use crate::store::EnginePart;
 use crate::store::Store;
 use crate::store::differing_settings;
 use crate::store::records::BucketNotifications;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
 
+/// Returns the status as the sender of a request may see it.
 pub(super) async fn status(request: &AdminRequest<'_>) -> Result<FullStatus, AdminError> {
-    let backend = &request.state.backend;
-    let engines = match request.state.store.upgrade() {
+    let mut full = survey(request.state).await?;
+    // The permission for the status does not include the listing of buckets.
+    if let Some(protection) = full.protection.as_mut().filter(|_| !is_root(request.sender)) {
+        protection.lost_objects.clear();
+    }
+    Ok(full)
+}
+
+/// Examines all components, and records the result in the health registry.
+pub(super) async fn survey(state: &AdminState) -> Result<FullStatus, AdminError> {
+    let (store, mut survey) = (state.store.upgrade(), Survey::default());
+    let engines = match &store {
         Some(store) => store.health().engine_health().await,
         None => None,
     };
+    survey.report(ComponentKind::Deployment, "", Evidence::Examined, None);
+    engines.iter().for_each(|engines| add_engines(&mut survey, engines));
     let mut status = wire::Status {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         healthy: false,
-        reasons: engines.iter().flat_map(|engines| engines.problems()).collect(),
+        reasons: Vec::new(),
         redundancy: wire::Redundancy { replicas: 1, ..wire::Redundancy::default() },
         volumes: Vec::new(),
-        jobs: backend.jobs()?,
+        jobs: state.backend.jobs()?,
         event_targets: Vec::new(),
     };
     let (mut protection, mut recovery) = (None, None);
     // Everything else is in the database.
     if engines.as_ref().is_none_or(|engines| engines.is_readable()) {
-        protection = add_rows(request, &mut status, engines.is_some()).await?;
-        if let Some(store) = request.state.store.upgrade() {
-            recovery = Some(super::recovery::report(&store, &status.jobs, &mut status.reasons).await?);
+        protection = add_data(state, &mut status, &mut survey, engines.is_some()).await?;
+        add_jobs(state, &status.jobs, &mut survey);
+        let events = add_event_targets(state, &status.jobs, &mut survey).await;
+        status.event_targets = survey.tolerate(ComponentKind::EventTarget, events).unwrap_or_default();
+        let replication = add_replication_targets(state, &mut survey).await;
+        survey.tolerate(ComponentKind::ReplicationTarget, replication);
+        if let Some(store) = &store {
+            let report = super::recovery::report(store, &status.jobs, &mut survey).await;
+            recovery = survey.tolerate(ComponentKind::Site, report);
+        }
+    } else {
+        survey.report(ComponentKind::Data, "", Evidence::Missing(None), None);
+        for job in &status.jobs {
+            let earlier = Evidence::Missing(state.backend.last_success_of(&job.name));
+            survey.report(ComponentKind::Job, &job.name, earlier, None);
         }
     }
-    let left_out = request.state.left_out.iter();
-    status
-        .reasons
-        .extend(left_out.map(|reason| format!("correct the settings and restart the server: {reason}")));
+    let left_out =
+        state.left_out.iter().map(|why| format!("correct the settings and restart the server: {why}"));
+    survey.add_problems(ComponentKind::Deployment, "", left_out);
+    status.reasons = survey.reasons();
     status.healthy = status.reasons.is_empty();
-    Ok(FullStatus { status, engines: engines.map(Into::into), protection, recovery })
+    let components = state.registry.record(survey, SystemClock.now(), &state.metrics);
+    Ok(FullStatus { status, components, engines: engines.map(Into::into), protection, recovery })
 }
 
-/// Adds what the metadata says about redundancy, volumes and targets. Returns the protection, if there are volumes.
-async fn add_rows(
-    request: &AdminRequest<'_>,
+fn add_engines(survey: &mut Survey, engines: &EngineHealth) {
+    survey.report(ComponentKind::Database, "", Evidence::Examined, None);
+    survey.report(ComponentKind::PartStore, "", Evidence::Examined, None);
+    for further in &engines.further {
+        survey.report(ComponentKind::Database, &further.name, Evidence::Examined, None);
+    }
+    for (part, problem) in engines.problems_by_part() {
+        let (kind, name) = match part {
+            EnginePart::Deployment => (ComponentKind::Deployment, ""),
+            EnginePart::Database(name) => (ComponentKind::Database, name),
+            EnginePart::PartStore => (ComponentKind::PartStore, ""),
+            EnginePart::Data => (ComponentKind::Data, ""),
+        };
+        survey.add_problems(kind, name, [problem]);
+    }
+}
+
+/// Adds what the metadata says about redundancy and volumes. Returns the protection, if there are volumes.
+async fn add_data(
+    state: &AdminState,
     status: &mut wire::Status,
+    survey: &mut Survey,
     is_shared: bool,
 ) -> Result<Option<ProtectionReport>, AdminError> {
-    let backend = &request.state.backend;
     let (mut protection, mut unexpected_shards) = (None, 0);
-    status.redundancy = match request.state.store.upgrade().filter(|_| !is_shared) {
+    status.redundancy = match state.store.upgrade().filter(|_| !is_shared) {
         Some(store) => {
             let redundancy = store.maintenance().redundancy().await?;
-            let mut report = ProtectionReport::of(&store, &redundancy).await?;
+            let report = ProtectionReport::of(&store, &redundancy).await?;
             let refusal = store.health().write_refusal().map(|why| format!("all writes fail: {why}"));
-            status.reasons.extend(refusal.or_else(|| report.full_pool()));
-            if !is_root(request.sender) {
-                // The permission for the status does not include the listing of buckets.
-                report.lost_objects.clear();
-            }
+            survey.report(
+                ComponentKind::Writes,
+                "",
+                Evidence::Examined,
+                refusal.or_else(|| report.full_pool()),
+            );
             if store.volumes().parity() == 0 {
                 unexpected_shards = report.blobs_with_shards();
             }
             protection = Some(report);
             redundancy_document(redundancy)
         }
-        None => backend.redundancy().await?,
+        None => state.backend.redundancy().await?,
     };
-    status.volumes = request.volumes().await?;
+    status.volumes = state.volumes().await?;
     let weaker_blobs = protection.as_ref().map_or(0, |protection| protection.weaker_blobs);
-    status.event_targets = backend.event_targets().await?;
-    let wire::Status { reasons, redundancy, volumes, jobs, event_targets, .. } = status;
+    let wire::Status { redundancy, volumes, jobs, .. } = status;
     // This comes early, because the advice of the following reasons assumes that the settings are as intended.
-    reasons.extend(health::missing_parity(unexpected_shards, jobs));
-    reasons.extend(match is_shared {
-        true => health::reasons_of_part_store(redundancy, jobs),
-        false => health::reasons(redundancy, weaker_blobs, volumes, jobs),
-    });
+    survey.add_problems(ComponentKind::Deployment, "", health::missing_parity(unexpected_shards, jobs));
+    let (counted, problems) = match is_shared {
+        true => (redundancy.last_scrub.as_ref().map(|scrub| &scrub.ended), health::part_problems(redundancy)),
+        false => (redundancy.last_census.as_ref(), health::blob_problems(redundancy, weaker_blobs, jobs)),
+    };
+    survey.report(ComponentKind::Data, "", Evidence::of_date(counted.map(String::as_str), false), problems);
+    for volume in volumes.iter().filter(|_| !is_shared) {
+        let evidence = if volume.health == "suspect" { Evidence::Missing(None) } else { Evidence::Examined };
+        survey.report(ComponentKind::Volume, &volume.path, evidence, health::volume_problems(volume));
+    }
     if let Some(report) = &mut protection {
-        reasons.extend(health::stalled_drain(redundancy, volumes, jobs, report.full_pool().is_some()));
-        let remarks = if weaker_blobs + unexpected_shards > 0 { &mut *reasons } else { &mut report.notices };
-        remarks.extend(health::outdated_count(redundancy, jobs));
+        let stalled = health::stalled_drain(redundancy, volumes, jobs, report.full_pool().is_some());
+        survey.add_problems(ComponentKind::Data, "", stalled);
+        let outdated = health::outdated_count(redundancy, jobs);
+        match weaker_blobs + unexpected_shards > 0 {
+            true => survey.add_problems(ComponentKind::Data, "", outdated),
+            false => report.notices.extend(outdated),
+        }
     }
-    reasons.extend(health::missing_metadata_replicas(volumes, backend.metadata_replicas_max()));
-    reasons.extend(health::failing_event_targets(event_targets));
-    let stalled = || health::stalled_event_targets(event_targets, SystemClock.now());
-    reasons.extend(health::paused_events(event_targets, jobs).map_or_else(stalled, |paused| vec![paused]));
-    if let Some(store) = request.state.store.upgrade() {
-        reasons.extend(events_without_target(&store, event_targets).await?);
-        reasons.extend(lost_events(&store).await?);
-        reasons.extend(store.volumes().inside_minio());
-    }
-    let targets = report(request, backend.replication(ReplicationCommand::List).await?).await?.targets;
-    reasons.extend(targets.into_iter().flat_map(|target| target.problems));
+    let replicas = health::missing_metadata_replicas(volumes, state.backend.metadata_replicas_max());
+    survey.add_problems(ComponentKind::Data, "", replicas);
+    let inside_minio = state.store.upgrade().into_iter().flat_map(|store| store.volumes().inside_minio());
+    survey.add_problems(ComponentKind::Deployment, "", inside_minio);
     Ok(protection)
+}
+
+fn add_jobs(state: &AdminState, jobs: &[wire::Job], survey: &mut Survey) {
+    for job in jobs {
+        let is_doubtful = job.state == "paused" || job.last_error.is_some();
+        let evidence = Evidence::of(state.backend.last_success_of(&job.name), is_doubtful);
+        survey.report(ComponentKind::Job, &job.name, evidence, health::job_problem(job));
+    }
+}
+
+async fn add_event_targets(
+    state: &AdminState,
+    jobs: &[wire::Job],
+    survey: &mut Survey,
+) -> Result<Vec<wire::EventTarget>, AdminError> {
+    let targets = state.backend.event_targets().await?;
+    let paused = health::paused_events(&targets, jobs);
+    for target in &targets {
+        let stalled = || health::stalled_event_target(target, SystemClock.now()).filter(|_| paused.is_none());
+        let evidence = Evidence::of_date(target.last_delivered.as_deref(), paused.is_some());
+        let problem = health::failing_event_target(target).or_else(stalled);
+        survey.report(ComponentKind::EventTarget, &target.arn, evidence, problem);
+    }
+    survey.add_problems(ComponentKind::Job, "event-delivery", paused);
+    if let Some(store) = state.store.upgrade() {
+        let unknown = events_without_target(&store, &targets).await?;
+        for (arn, problem) in unknown.into_iter().chain(lost_events(&store).await?) {
+            survey.add_problems(ComponentKind::EventTarget, &arn, [problem]);
+        }
+    }
+    Ok(targets)
+}
+
+async fn add_replication_targets(state: &AdminState, survey: &mut Survey) -> Result<(), AdminError> {
+    let targets = state.backend.replication(ReplicationCommand::List).await?;
+    for TargetReport { target, problems, .. } in report(state, targets).await?.targets {
+        let evidence = Evidence::of_date(target.last_copied.as_deref(), false);
+        survey.report(ComponentKind::ReplicationTarget, &target.id, evidence, problems);
+    }
+    Ok(())
 }
 
 /// Returns whether the sender is the root user of the deployment.
@@ -118,24 +210,25 @@ fn is_root(sender: Sender<'_>) -> bool {
     }
 }
 
-/// Returns a reason for each target that has lost events in the last day.
-async fn lost_events(store: &Store) -> Result<Vec<String>, store::Error> {
+/// Returns the ARN and a reason for each target that has lost events in the last day.
+async fn lost_events(store: &Store) -> Result<Vec<(String, String)>, store::Error> {
     let mut reasons = Vec::new();
     for lost in store.job_state().lost_events().await? {
         let (arn, events, last) =
             (&lost.arn, health::count(lost.count, "event", "events"), date::iso(lost.last));
-        reasons.push(format!(
+        let reason = format!(
             "the server has dropped {events} for {arn}, the last at {last}, because too many waited or they waited too long; this report ends a day later"
-        ));
+        );
+        reasons.push((arn.clone(), reason));
     }
     Ok(reasons)
 }
 
-/// Returns a reason for each target that a rule names and that events wait for, although this server does not have it.
+/// Returns the ARN and a reason for each target that a rule names and that events wait for, although this server does not have it.
 async fn events_without_target(
     store: &Store,
     targets: &[wire::EventTarget],
-) -> Result<Vec<String>, store::Error> {
+) -> Result<Vec<(String, String)>, store::Error> {
     let (jobs, mut reasons) = (store.job_state(), Vec::new());
     let is_unknown =
         |arn: &String| arn.starts_with(LOCAL_TARGET) && targets.iter().all(|target| target.arn != *arn);
@@ -145,9 +238,10 @@ async fn events_without_target(
         let Some(bucket) = store.buckets().get(&name).await? else { continue };
         let rules = bucket.record.shared::<BucketNotifications>()?;
         if rules.is_some_and(|rules| rules.0.rules.iter().any(|rule| rule.target() == arn)) {
-            reasons.push(format!(
+            let reason = format!(
                 "events of {name} wait for {arn}, but there is no such target, so they are dropped after a day: add the target, or remove the rule"
-            ));
+            );
+            reasons.push((arn, reason));
         }
     }
     Ok(reasons)

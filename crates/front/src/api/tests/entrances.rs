@@ -165,7 +165,12 @@ impl Visitor {
                 let (head, body) =
                     request.append_header(("authorization", format!("Basic {basic}"))).to_http_parts();
                 let pipeline = Arc::clone(&server.pipeline);
-                let webdav = WebDav { pipeline, addresses: Default::default(), fingerprint: String::new() };
+                let webdav = WebDav {
+                    pipeline,
+                    addresses: Default::default(),
+                    fingerprint: String::new(),
+                    cors_origins: vec!["https://*.apps.test".to_owned()],
+                };
                 Response::of("GET", webdav.serve(head, body).await).await
             }
         }

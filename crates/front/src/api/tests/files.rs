@@ -264,7 +264,10 @@ async fn a_full_trash_stops_uploads_and_keeps_what_it_has() {
     let ada = server.registered("ada", 10).await;
     ada.put(&["old"]).await;
     ada.call("POST", "delete", json!({ "keys": ["old"] })).await;
-    ada.put(&["churn"; 3]).await;
+    ada.put(&["churn", "other"]).await;
+    ada.call("POST", "delete", json!({ "keys": ["other"] })).await;
+    ada.put(&["third"]).await;
+    ada.call("POST", "delete", json!({ "keys": ["third"] })).await;
     let (status, refusal) = ada.s3("PUT", (&ada.home, "churn"), "more").await;
     assert!(status == 403 && refusal.contains("<Reason>TrashFull</Reason>"), "{status} {refusal}");
     assert_eq!(ada.rename("churn", "other").await.1["code"], "TrashFull");
@@ -272,7 +275,8 @@ async fn a_full_trash_stops_uploads_and_keeps_what_it_has() {
         server.fixture.store.buckets().get(&BucketName::new(&ada.home).unwrap()).await.unwrap().unwrap();
     assert_eq!(server.fixture.store.trash().expire(home.record.id, &ada.home).await.unwrap().entries, 0);
     let trash = ada.call("POST", "trash", json!({})).await;
-    assert_eq!([&trash["total"], &trash["size"], &trash["limit"]], [1, 13, 10]);
+    assert_eq!([&trash["total"], &trash["size"], &trash["limit"]], [3, 13, 10]);
+    assert_eq!(trash["full"], true);
     ada.call("POST", "purge", json!({ "keys": [""] })).await;
     ada.put(&["churn"]).await;
     server.service.set_quota(&ada.home, Quota { objects: None, bytes: Some(99) }).await.unwrap();

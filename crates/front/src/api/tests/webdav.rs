@@ -30,7 +30,12 @@ impl Server {
             .append_header(("authorization", format!("Basic {}", BASE64.encode(credentials))))
             .to_http_parts();
         let pipeline = Arc::clone(&self.pipeline);
-        let webdav = WebDav { pipeline, addresses: Default::default(), fingerprint: String::new() };
+        let webdav = WebDav {
+            pipeline,
+            addresses: Default::default(),
+            fingerprint: String::new(),
+            cors_origins: vec!["https://*.apps.test".to_owned()],
+        };
         Response::of("GET", webdav.serve(head, body).await).await
     }
 }
@@ -79,4 +84,57 @@ async fn the_path_of_a_share_never_leads_to_a_stranger() {
     assert!(reachable().await.is_empty());
     ada.call("PUT", "shares", share).await;
     assert_eq!(reachable().await, ["of-ada"]);
+}
+
+/// Returns a request with a method of WebDAV.
+fn request(method: &str, path: &str) -> TestRequest {
+    TestRequest::with_uri(path).method(method.parse().unwrap())
+}
+
+#[actix_rt::test]
+async fn sync_clients_get_the_size_of_each_folder() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    ada.put(&["d/a", "d/e/ab", "d/e/f/abc", "d/z", "d.txt"]).await;
+    let sizes = async || {
+        let question =
+            r#"<propfind xmlns="DAV:"><prop><size xmlns="http://owncloud.org/ns"/></prop></propfind>"#;
+        let find = request("PROPFIND", "/remote.php/dav/files/ada/d/").append_header(("depth", "1"));
+        let reply = server.on_drive(find.set_payload(question), &format!("ada:{PASSWORD}")).await;
+        let sizes = reply.text().split("size>").filter_map(|text| text.split_once('<')?.0.parse().ok());
+        sizes.collect::<Vec<u64>>()
+    };
+    assert_eq!(sizes().await, [21, 15, 3, 3]);
+    ada.put(&["d/e/f/g"]).await;
+    assert_eq!(sizes().await, [28, 22, 3, 3]);
+}
+
+#[actix_rt::test]
+async fn an_app_that_removes_its_account_ends_only_its_own_password() {
+    let server = Server::new();
+    let (ada, mut apps) = (server.registered("ada", 1000).await, Vec::new());
+    for name in ["phone", "laptop"] {
+        let made =
+            server.api(Some(&ada.caller), "POST", "account/app-passwords", &json!({ "name": name })).await.1;
+        apps.push(format!("ada:{}", made["password"].as_str().unwrap()));
+    }
+    let status = async |method, path, credentials: &str| {
+        server.on_drive(request(method, path), credentials).await.status
+    };
+    let (remove, user) = ("/ocs/v2.php/core/apppassword", "/ocs/v2.php/cloud/user");
+    assert_eq!(status("DELETE", remove, &format!("ada:{PASSWORD}")).await, 403);
+    assert_eq!(status("DELETE", remove, &apps[0]).await, 200);
+    assert_eq!((status("GET", user, &apps[0]).await, status("GET", user, &apps[1]).await), (401, 200));
+}
+
+#[actix_rt::test]
+async fn only_pages_of_the_allowed_origins_may_read_replies() {
+    let server = Server::new();
+    for (origin, expected) in
+        [("https://vault.apps.test", Some("https://vault.apps.test")), ("https://evil.test", None)]
+    {
+        let reply = server.on_drive(request("OPTIONS", "/dav/a").append_header(("origin", origin)), "").await;
+        assert_eq!(reply.header("access-control-allow-origin"), expected);
+        assert_eq!(reply.header("access-control-allow-credentials"), None);
+    }
 }

@@ -16,6 +16,7 @@
 mod chunks;
 mod conditions;
 mod content;
+mod cors;
 mod find;
 #[cfg(feature = "testing")]
 pub mod fuzzing;
@@ -82,6 +83,8 @@ pub struct WebDav {
     pub addresses: PublicAddresses,
     /// The setting `webdav.fingerprint`.
     pub fingerprint: String,
+    /// The setting `webdav.cors_origins`.
+    pub cors_origins: Vec<String>,
 }
 
 /// A request of a sender who has signed in.
@@ -177,7 +180,7 @@ impl FrontEnd for WebDav {
                 DavRoute::Files(..) => call.files(body).await,
                 DavRoute::Chunks(id, name) => Box::pin(call.chunks(id, name.as_deref(), body)).await,
                 DavRoute::Top if request.method == "PROPFIND" => Box::pin(call.find_top(body)).await,
-                _ => Box::pin(sync_clients::signed_in(&call, service, &route)).await,
+                _ => Box::pin(sync_clients::signed_in(&call, (service, &context), &route)).await,
             }
         });
         answered.await
@@ -211,10 +214,11 @@ impl FrontEnd for WebDav {
         reply.with_error_status(status)
     }
 
-    fn add_headers(&self, _: &Request<'_>, _: &RequestLog, reply: &mut Reply) {
+    fn add_headers(&self, request: &Request<'_>, _: &RequestLog, reply: &mut Reply) {
         reply.set("content-security-policy", "sandbox; default-src 'none'");
         reply.set("x-content-type-options", "nosniff");
         reply.set("cache-control", "private, no-cache");
+        cors::add_headers(&self.cors_origins, request, reply);
     }
 }
 

@@ -14,11 +14,13 @@ use super::route::encoded;
 use crate::auth::PayloadVerification;
 use crate::base::Principal;
 use crate::gateway::Admitted;
+use crate::gateway::proof::basic_credentials;
 use crate::gateway::query::Query;
 use crate::gateway::request::Request;
 use crate::http::body::request_body::RequestBody;
 use crate::http::reply::Reply;
 use crate::ops::Error;
+use crate::ops::RequestContext;
 use crate::ops::Service;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::host::name_of_host;
@@ -109,13 +111,18 @@ pub(super) async fn public(
 /// Answers a call of a caller who has signed in.
 pub(super) async fn signed_in(
     call: &DavCall<'_, '_>,
-    service: &Service,
+    (service, context): (&Service, &RequestContext<'_>),
     route: &DavRoute,
 ) -> Result<Reply, Error> {
     let data = match (call.request.method, route) {
         ("HEAD", DavRoute::Top) => return Ok(Reply::empty(StatusCode::OK)),
         ("GET", DavRoute::Ocs(name)) if name == "cloud/capabilities" => capabilities(),
         ("GET", DavRoute::Ocs(name)) if name == "cloud/user" => user(call, service).await?,
+        ("DELETE", DavRoute::Ocs(name)) if name == "core/apppassword" => {
+            let (_, secret) = basic_credentials(call.request).ok_or_else(unknown)?;
+            service.iam().end_app_password(context, &secret).await?;
+            json!([])
+        }
         _ => return Err(unknown()),
     };
     let code = if call.href.contains("/v1.php/") { 100 } else { 200 };
@@ -126,13 +133,18 @@ pub(super) async fn signed_in(
 
 fn capabilities() -> Value {
     json!({
-        "version": { "major": VERSION[0], "minor": VERSION[1], "micro": VERSION[2], "string": version(), "edition": "" },
+        "version": {
+            "major": VERSION[0], "minor": VERSION[1], "micro": VERSION[2], "string": version(), "edition": "",
+            // Without it, the app for Android warns that this version of Nextcloud is no longer maintained.
+            "extendedSupport": true,
+        },
         "capabilities": {
             "core": { "pollinterval": 60, "webdav-root": "remote.php/webdav" },
             // Without it, clients send chunks as files with other names, and take that for a success.
             "dav": { "chunking": "1.0" },
             "files": { "bigfilechunking": true, "undelete": false, "versioning": false },
-            "files_sharing": { "api_enabled": false },
+            // The app for Android discards all capabilities if `resharing` is missing.
+            "files_sharing": { "api_enabled": false, "resharing": false },
             "checksums": { "supportedTypes": ["SHA1"], "preferredUploadType": "SHA1" },
         },
     })

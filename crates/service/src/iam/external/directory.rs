@@ -106,7 +106,7 @@ async fn authenticate(
     let (facts, person) = verified.await?.ok_or_else(wrong)?;
     let id = person_id(&person);
     let user = service.user_of(&id).await?;
-    let has_policies = service.has_policies_of_groups(&facts.claims).await?
+    let has_policies = service.has_access_by_groups(&facts.claims).await?
         || user
             .as_ref()
             .is_some_and(|user| user.policies != EntityPolicies::default() || !user.groups.is_empty());

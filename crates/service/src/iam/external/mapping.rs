@@ -104,19 +104,25 @@ impl IamService {
         Ok(groups)
     }
 
-    /// Returns the policies of the groups in the claims of a person.
-    pub(super) async fn policies_of_groups(&self, claims: &Tags) -> Result<Vec<EntityPolicies>, Error> {
+    /// Returns the groups that stand for those in the claims of a person.
+    pub(super) async fn groups_in(&self, claims: &Tags) -> Result<Vec<Group>, Error> {
         let mapped = self.mapped_groups().await?;
-        let groups = values(claims, GROUPS_KEY).filter_map(|dn| mapped.get(&Dn::parse(dn)?.key())).flatten();
-        Ok(groups.filter(|group| !group.is_disabled).map(|group| group.policies.clone()).collect())
+        Ok(values(claims, GROUPS_KEY)
+            .filter_map(|dn| mapped.get(&Dn::parse(dn)?.key()))
+            .flatten()
+            .cloned()
+            .collect())
     }
 
-    pub(super) async fn has_policies_of_groups(&self, claims: &Tags) -> Result<bool, Error> {
-        Ok(self
-            .policies_of_groups(claims)
-            .await?
-            .iter()
-            .any(|policies| *policies != EntityPolicies::default()))
+    /// Returns whether one of these groups gives a policy or a team folder. Any user can share, so a share admits nobody.
+    pub(super) async fn has_access_by_groups(&self, claims: &Tags) -> Result<bool, Error> {
+        for group in self.groups_in(claims).await?.iter().filter(|group| !group.is_disabled) {
+            let has_policies = group.policies != EntityPolicies::default();
+            if has_policies || self.is_team_member(AccountId::MAIN, &group.id).await? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 }
 

@@ -17,6 +17,7 @@ use crate::iam::minio_name;
 use crate::policy::minio;
 use crate::store::records::EntityPolicies;
 use crate::store::records::ExternalUser;
+use crate::store::records::Group;
 use crate::store::records::ManagedPolicy;
 use crate::store::records::Tags;
 
@@ -84,14 +85,25 @@ impl IamService {
         Ok(super::is_external(user_id) && Box::pin(self.active_row(user_id)).await?.is_none())
     }
 
-    /// Adds the policies and claims of an external user. Returns `None` if the person is gone.
+    /// Returns the groups that stand for the groups of the directory in which the person of a user is.
+    pub(in crate::iam) async fn directory_groups(&self, user_id: &str) -> Result<Vec<Group>, Error> {
+        if !super::is_external(user_id) {
+            return Ok(Vec::new());
+        }
+        match Box::pin(self.active_row(user_id)).await? {
+            Some((SourceKind::Directory, row)) => Box::pin(self.groups_in(&row.claims)).await,
+            _ => Ok(Vec::new()),
+        }
+    }
+
+    /// Adds the claims of an external user, and the policies from its provider. Returns `None` if the person is gone.
     pub(in crate::iam) async fn with_external_rights(
         &self,
         mut loaded: LoadedCaller,
     ) -> Result<Option<LoadedCaller>, Error> {
         let Some((kind, row)) = self.active_row(&loaded.caller.user_id()).await? else { return Ok(None) };
         let policies = match kind {
-            SourceKind::Directory => self.policies_of_groups(&row.claims).await?,
+            SourceKind::Directory => Vec::new(),
             SourceKind::Provider => vec![self.policies_of_provider(&row.source, &row.policies).await?],
         };
         self.grant(&mut loaded, policies).await?;

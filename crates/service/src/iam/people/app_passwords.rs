@@ -12,6 +12,7 @@ use crate::base::Principal;
 use crate::iam::Error;
 use crate::iam::IamContext;
 use crate::iam::IamService;
+use crate::iam::RequestContext;
 use crate::iam::document::limit_exceeded;
 use crate::iam::id;
 use crate::iam::load_caller::LoadedCaller;
@@ -82,6 +83,14 @@ async fn edit(
     if call.caller.session.as_ref().is_none_or(|session| session.sign_in.is_none()) {
         return Err(Error::with(ErrorCode::AccessDenied, "App passwords need a sign-in to the console."));
     }
+    change(call, edit).await
+}
+
+/// Changes the app passwords of the caller, who has been found to be allowed to.
+async fn change(
+    call: &IamContext<'_>,
+    edit: impl AsyncFn(&mut IamTransaction<'_>, &mut Vec<AppPassword>) -> Result<(), Error>,
+) -> Result<(), Error> {
     call.change(async |transaction| {
         transaction.authorize_for_self();
         let (mut passwords, user) = (read(transaction).await?, login::own_id(transaction).await?);
@@ -184,6 +193,21 @@ impl IamService {
             true => Ok(Some((grant.record.login, self.decrypt_secret(&digest, &grant.record.secret)?))),
             false => Ok(None),
         }
+    }
+
+    /// Ends the app password with which a request has signed in, as an app does that removes its account.
+    #[doc(hidden)]
+    pub async fn end_app_password(&self, context: &RequestContext<'_>, secret: &Secret) -> Result<(), Error> {
+        let (call, digest) =
+            (IamContext::new(self, context, "console:DeleteAppPassword")?, id::of_secret(secret.expose()));
+        let end = async |_: &mut IamTransaction<'_>, passwords: &mut Vec<AppPassword>| match passwords
+            .extract_if(.., |password| password.digest == digest)
+            .count()
+        {
+            0 => Err(Error::with(ErrorCode::AccessDenied, "The request has no app password.")),
+            _ => Ok(()),
+        };
+        change(&call, end).await
     }
 
     /// Loads a user if the secret is one of the user's app passwords, and records its use.

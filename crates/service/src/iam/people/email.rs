@@ -18,6 +18,7 @@ use crate::iam::lineage;
 use crate::s3::error_code::ErrorCode;
 use crate::store::identity_keys;
 use crate::store::records::MailOwner;
+use crate::store::records::User;
 use crate::store::records::UserProfile;
 use crate::sys::timer;
 
@@ -119,7 +120,10 @@ async fn take(call: &IamContext<'_>, email: &str) -> Result<(), Error> {
         profile.pending_email.take().filter(|pending| pending == email).ok_or_else(token::ended)?;
         let row = identity_keys::mail_owner(call.account, email);
         let owner = transaction.read::<MailOwner>(row.clone()).await?;
-        if owner.is_some_and(|owner| !owner.0.eq_ignore_ascii_case(name)) {
+        // A sign-in with the address would reach the user who has it as a name.
+        let namesake = transaction.read::<User>(identity_keys::user(call.account, email)).await?;
+        let mut holders = owner.map(|owner| owner.0).into_iter().chain(namesake.map(|user| user.name));
+        if holders.any(|holder| !holder.eq_ignore_ascii_case(name)) {
             return Err(Error::with(ErrorCode::EntityAlreadyExists, "Another user has this e-mail address."));
         }
         if let Some(old) =

@@ -288,11 +288,17 @@ pub async fn change(
     Ok(())
 }
 
-/// Deletes a link. Only its owner may do this without a permission.
+/// Deletes a link. Only its owner, and the owner of the home that it leads into, may do this without a permission.
 pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
     let found = call.service.share_link(id).await?.filter(|info| info.link.account == call.account);
-    let is_own =
-        found.as_ref().is_some_and(|info| Owner::new(call.context).is_ok_and(|owner| owner.owns(&info.link)));
+    let home = super::home::of(call.service, call.caller).await?.map(|home| home.bucket);
+    let is_of_recipient = |link: &ShareLink| {
+        home.as_ref() == Some(&link.bucket) && matches!(link.owner, ShareLinkOwner::User { .. })
+    };
+    let decides = |link: &ShareLink| {
+        Owner::new(call.context).is_ok_and(|owner| owner.owns(link) || is_of_recipient(link))
+    };
+    let is_own = found.as_ref().is_some_and(|info| decides(&info.link));
     if !is_own {
         let arn = format!("arn:aws:iam::{}:share-link/{id}", call.account);
         call.authorize(&arn, &[], &ConditionKeys::default())?;
@@ -335,7 +341,7 @@ async fn ids(transaction: &IamTransaction<'_>, user: &User) -> Result<Vec<String
 
 impl IamService {
     /// Returns a link without its token.
-    async fn share_link(&self, id: &str) -> Result<Option<ShareLinkInfo>, Error> {
+    pub(crate) async fn share_link(&self, id: &str) -> Result<Option<ShareLinkInfo>, Error> {
         let Some(link) = self.record(&identity_keys::share_link(id)).await? else { return Ok(None) };
         let used = self.record(&identity_keys::share_link_use(id)).await?.unwrap_or_default();
         Ok(Some(ShareLinkInfo { id: id.to_owned(), token: None, link, used }))

@@ -280,6 +280,7 @@ impl FileLayer<'_> {
             failed: 0,
             failures: Vec::new(),
             unsettled: Vec::new(),
+            origin: None,
         })
     }
 
@@ -344,8 +345,13 @@ impl FileLayer<'_> {
         (task.total, task.checked) = (total, checked);
         task.unsettled = newest_fingerprints(unsettled);
         // A small file is inside its row, so each move or replacement puts its bytes into the trash.
-        if matches!(task.kind, FileTaskKind::Move | FileTaskKind::Copy) {
-            require_room_in_trash(self.store(), &target.row).await?;
+        match task.kind {
+            FileTaskKind::Move | FileTaskKind::Copy => {
+                require_room_in_trash(self.store(), &target.row).await?
+            }
+            // An undo must work in a full trash too, but the earlier ones can go.
+            FileTaskKind::Restore => drop(self.store().trash().make_room(&target.row.record).await?),
+            FileTaskKind::Delete => {}
         }
         match task.kind {
             FileTaskKind::Delete => Ok(()),
@@ -450,6 +456,7 @@ impl FileLayer<'_> {
             ));
         }
         let (tasks, row) = (self.store().file_tasks(), file_keys::task(&self.caller.user_id(), &task.id));
+        let unchanged = self.sign_task(&mut task).await?;
         task.advanced = self.store().now();
         tasks.add(row.clone(), &task).await?;
         let sender = TaskSender {
@@ -459,7 +466,12 @@ impl FileLayer<'_> {
         };
         let end = task.advanced.plus(time);
         while !task.has_ended() && self.store().now() < end {
-            match tasks.advance(&row, &sender).await {
+            let step = async {
+                let is_allowed = self.is_still_allowed(&task, &unchanged).await?;
+                Ok::<_, Error>(tasks.advance(&row, is_allowed.then_some(&sender)).await?)
+            };
+            let next = step.await;
+            match next {
                 Ok(Some(next)) => task = next,
                 Ok(None) => (task.position.0, task.done) = (task.items.len(), task.total),
                 // The task is stored, so an error must not suggest that nothing has changed.

@@ -7,12 +7,15 @@
 
 pub mod change;
 pub mod drive;
+mod links;
 pub mod list;
 pub mod names;
 mod net_disk;
 pub(crate) mod places;
 pub mod search;
 pub(crate) mod shares;
+mod task_sender;
+mod teams;
 pub mod thumbnail;
 pub mod trash;
 
@@ -296,10 +299,5 @@ impl FileLayer<'_> {
         let request = OperationRequest::new(operation, &bucket.name, Some(&key));
         let call = self.service.call(&context, request, bucket.buckets.clone()).await?;
         Box::pin(run(&call)).await
-    }
-
-    /// Prepares a file or folder for a link.
-    pub async fn prepare_link(&self, bucket: &str, key: &str) -> Result<(), Error> {
-        self.keep_folder(&self.open(bucket).await?, key).await
     }
 }

@@ -1,7 +1,9 @@
 //! The trash and the earlier versions of a home or team folder, for the people who may change all of it.
 
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
+use futures_util::future::join_all;
 use serde::Serialize;
 
 use super::FileAccess;
@@ -13,20 +15,28 @@ use crate::base::SignInMethod;
 use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::ops::bucket::configured;
+use crate::ops::staging::is_trash_full;
+use crate::ops::staging::require_room_in_trash;
 use crate::policy::RequiredPermission;
 use crate::s3::date::iso;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::s3::versioning::Versioning;
-use crate::store::TrashKey;
-use crate::store::TrashKind;
 use crate::store::UpdateError;
 use crate::store::records::BucketTrash;
 use crate::store::sharing::is_folder;
 use crate::store::trash::entries::TrashEntry;
+use crate::store::trash::key_history::KeyHistory;
+use crate::store::trash::pages::HistoryCursor;
 
-/// Deleted files and folders of a reply, and entries that are read at once.
+/// Deleted files and folders of a reply.
 const PAGE: usize = 1000;
+
+/// Files that are purged at the same time, so that their commits share syncs.
+const PARALLEL: usize = 64;
+
+/// Attempts to purge one page while saves change its entries.
+const CONFLICTS_MAX: usize = 16;
 
 /// Sync clients and S3 delete a folder file by file. A whole interval of this length without a deleted file separates two deletions.
 const INTERVAL_SECONDS: u64 = 10;
@@ -55,10 +65,12 @@ pub struct DeletedFiles {
     total: u64,
     bytes: u64,
     days: u64,
-    /// Bytes of all entries, also of earlier versions.
+    /// Bytes of the deleted files and of all earlier versions. In a full trash, also those of all other entries.
     size: u64,
-    /// Size above which uploads are refused.
+    /// Size of the deleted files above which uploads are refused.
     limit: Option<u64>,
+    /// `true` if uploads are refused.
+    full: bool,
     /// The times of the entry that files are added to.
     #[serde(skip)]
     times: DeletionTimes,
@@ -129,6 +141,11 @@ impl DeletedFiles {
     }
 }
 
+/// Returns the deleted file that the trash lists for a key. The marker of a folder that exists again is of no use.
+fn listed_file(history: &KeyHistory) -> Option<&TrashEntry> {
+    history.deleted_files().next().filter(|file| !(history.is_taken() && is_folder(&file.name.key)))
+}
+
 impl FileLayer<'_> {
     /// Returns whether the caller can use the trash of a bucket. With versioning, deleted files are versions instead.
     pub(super) async fn has_trash(&self, bucket: &OpenBucket) -> Result<bool, Error> {
@@ -157,15 +174,19 @@ impl FileLayer<'_> {
         let bucket = self.open_trash(bucket).await?;
         let days =
             self.store().trash().keep_of(&bucket.row.record)?.unwrap_or_default().as_secs() / (24 * 60 * 60);
-        let size = self.store().trash().size(bucket.id()).await?.bytes;
+        let full = is_trash_full(self.store(), &bucket.row).await?;
         let limit = bucket.row.record.trash_bytes_for_uploads().map_err(crate::store::Error::from)?;
         let (mut deleted, mut after) =
-            (DeletedFiles { days, size, limit, ..DeletedFiles::default() }, None::<String>);
+            (DeletedFiles { days, full, limit, ..DeletedFiles::default() }, None::<String>);
         // The last folder that exists, and the last one that is gone.
         let (mut existing, mut gone) = (String::new(), None::<String>);
         loop {
-            let (files, next) = self.store().trash().deleted(bucket.id(), "", after.as_deref()).await?;
-            for file in &files {
+            let (histories, next) = self.store().trash().histories(bucket.id(), "", after.as_deref()).await?;
+            deleted.size += histories
+                .iter()
+                .map(if full { KeyHistory::used_bytes } else { KeyHistory::visible_bytes })
+                .sum::<u64>();
+            for file in histories.iter().filter_map(listed_file) {
                 let key = &file.name.key;
                 gone.take_if(|folder| !key.starts_with(folder.as_str()));
                 for folder in key.match_indices('/').map(|(slash, _)| &key[..=slash]) {
@@ -188,30 +209,64 @@ impl FileLayer<'_> {
         }
     }
 
-    /// Deletes the entries of deleted files and folders for good. The empty key stands for the whole trash.
+    /// Deletes files and folders from the trash for good, with their earlier versions. The empty key stands for the whole trash,
+    /// with the earlier versions of all files.
     pub async fn purge(&self, bucket: &str, keys: &[String]) -> Result<(), Error> {
         let bucket = self.open_trash(bucket).await?;
         self.require_purge(&bucket)?;
-        let (trash, now, mut after) = (self.store().trash(), self.store().now(), None::<TrashKey>);
-        let has = |path: &String, key: &str| path == key || is_folder(path) && key.starts_with(path.as_str());
-        loop {
-            let mut entries = trash.list(bucket.id(), "", after.as_ref(), PAGE).await?;
-            after = entries.get(PAGE - 1).map(|last| last.name.clone());
-            // The entry of a rename has the same content under an earlier key.
-            let is_named = |entry: &TrashEntry| keys.iter().any(|path| has(path, &entry.name.key));
-            entries.retain(|entry| {
-                entry.name.id.at <= now && (entry.name.id.kind == TrashKind::Renamed || is_named(entry))
-            });
-            for entry in entries.iter().filter(|entry| entry.name.id.kind == TrashKind::Removed) {
-                self.require(&bucket, FileAccess::Object(Operation::DeleteObject, &entry.name.key)).await?;
-            }
-            let size = trash.delete_entries(&entries, Some(now)).await?;
-            self.store().audit().audit_emptying("EmptyTrash", bucket.name.as_str(), size);
-            if after.is_none() {
-                self.context.entry("holdall:EmptyTrash", &format!("arn:aws:s3:::{}", bucket.name)).changed();
+        for path in keys.iter().collect::<BTreeSet<_>>() {
+            self.purge_path(&bucket, path).await?;
+        }
+        self.context.entry("holdall:EmptyTrash", &format!("arn:aws:s3:::{}", bucket.name)).changed();
+        Ok(())
+    }
+
+    async fn purge_path(&self, bucket: &OpenBucket, path: &str) -> Result<(), Error> {
+        let (mut cursor, mut conflicts) = (HistoryCursor::default(), 0);
+        while conflicts < CONFLICTS_MAX {
+            let mut next = cursor.clone();
+            let Some(histories) = self.store().trash().next_histories(bucket.id(), path, &mut next).await?
+            else {
                 return Ok(());
+            };
+            (cursor, conflicts) = match self.purge_page(bucket, path, &histories).await? {
+                true => (next, 0),
+                false => (cursor, conflicts + 1),
+            };
+        }
+        Err(Error::with(ErrorCode::SlowDown, "The trash changes all the time. Try again."))
+    }
+
+    /// Returns `false` if entries have changed meanwhile.
+    async fn purge_page(
+        &self,
+        bucket: &OpenBucket,
+        path: &str,
+        histories: &[KeyHistory],
+    ) -> Result<bool, Error> {
+        // The trash lists only the last deleted file of a key, so the name of a file stands for that one.
+        let files_max = if is_folder(path) { usize::MAX } else { 1 };
+        let mut last: Vec<&TrashEntry> = Vec::new();
+        for history in histories {
+            match path.is_empty() {
+                true => last.extend(history.last_of_each_file()),
+                false => last.extend(history.deleted_files().take(files_max)),
             }
         }
+        for entry in &last {
+            self.require(bucket, FileAccess::Object(Operation::DeleteObject, &entry.name.key)).await?;
+        }
+        let trash = self.store().trash();
+        if path.is_empty() {
+            return Ok(trash.purge_up_to(&bucket.row, last.into_iter()).await?);
+        }
+        for some in last.chunks(PARALLEL) {
+            let results = join_all(some.iter().map(|file| trash.purge_file(&bucket.row, &file.name))).await;
+            if results.into_iter().collect::<Result<Vec<_>, _>>()?.contains(&false) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 
     /// Requires a person who has signed in with a password, so that a stolen access key cannot empty the trash.
@@ -240,7 +295,12 @@ impl FileLayer<'_> {
         let mut versions = Vec::new();
         for entry in self.store().trash().versions(bucket.id(), key).await? {
             let is_other = entry.version.record.head.etag != current.etag;
+            // A deletion that was undone has the same content as a later version.
+            let is_new = versions
+                .iter()
+                .all(|later: &TrashEntry| later.version.record.head != entry.version.record.head);
             if is_other
+                && is_new
                 && self.allows(bucket, FileAccess::Object(Operation::GetObject, &entry.name.key)).await?
             {
                 versions.push(entry);
@@ -269,6 +329,7 @@ impl FileLayer<'_> {
         let entry = versions.into_iter().find(|entry| entry.name.id.to_string() == id).ok_or_else(gone)?;
         self.require(&bucket, FileAccess::Place(key, &entry.version.record)).await?;
         self.check_quota(&bucket, 0, entry.version.record.head.size.saturating_sub(size)).await?;
+        require_room_in_trash(self.store(), &bucket.row).await?;
         match self.store().trash().put_back_as(&bucket.row, &object_key(key)?, &entry.version).await {
             Ok(()) => Ok(()),
             Err(UpdateError::Store(error)) => Err(error.into()),

@@ -10,7 +10,6 @@ use crate::meta::RowKey;
 use crate::meta::RowPage;
 use crate::meta::keys;
 use crate::meta::keys::trash::TrashKey;
-use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::meta::records::Cursor;
 use crate::meta::records::Layout;
@@ -96,9 +95,7 @@ pub(super) async fn references_after(snapshot: &Snapshot, after: &RowKey) -> Res
 /// Returns the id in the archive of a version, or of an entry of the trash that has content.
 pub(in crate::recovery) fn archived_id(row: &RowKey, version: &records::Object) -> Option<BlobId> {
     let id = version.body.archived.as_ref()?.id;
-    TrashKey::of_entry(row)
-        .is_none_or(|entry| matches!(entry.id.kind, TrashKind::Removed | TrashKind::Renamed))
-        .then_some(id)
+    TrashKey::of_entry(row).is_none_or(|entry| entry.id.kind.has_content()).then_some(id)
 }
 
 /// Returns the references of an archived version. `get` reads the row with its list of parts.

@@ -9,7 +9,6 @@ use std::time::Duration;
 use crate::base::Timestamp;
 use crate::meta::Expect;
 use crate::meta::Transaction;
-use crate::meta::keys;
 use crate::meta::keys::trash;
 use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
@@ -53,7 +52,7 @@ fn replaces(kind: TrashKind, object: &records::Object, other: &TrashEntry, is_ex
     let record = &other.version.record;
     let has_same_metadata = with_metadata(record.clone(), object) == *record;
     match (kind, other.name.id.kind) {
-        (K::Removed | K::Renamed, K::Removed | K::Renamed) => {
+        (kind, other_kind) if kind.has_content() && other_kind.has_content() => {
             is_same_version(object, record)
                 && (has_same_metadata || !is_exact && !other.name.id.has(TrashId::COMPARED))
         }
@@ -163,9 +162,7 @@ impl EntryCopier<'_> {
         }
         let stands_in = |TrashEntry { name: own, version }: &TrashEntry| match (name.id.kind, own.id.kind) {
             _ if !own.id.is_provisional() || own.id.has(TrashId::COMPARED) => false,
-            (TrashKind::Removed | TrashKind::Renamed, TrashKind::Removed) => {
-                version.record.head.modified <= name.id.at
-            }
+            (kind, TrashKind::Removed) if kind.has_content() => version.record.head.modified <= name.id.at,
             (kind, own) => kind == own,
         };
         Ok(self.entries_since(name, name.id.at).await?.into_iter().find(stands_in))
@@ -199,11 +196,7 @@ impl EntryCopier<'_> {
         name: &TrashKey,
         object: &records::Object,
     ) -> Result<records::Object, Error> {
-        twin.delete_rows(transaction);
-        for blob in self.store.objects().referenced_blobs(&twin.version.record).await? {
-            transaction.delete(keys::blobref(blob, &twin.version.row));
-            transaction.put_empty(keys::blobref(blob, &name.entry()));
-        }
+        self.store.trash().hand_over(transaction, twin, name).await?;
         let mut object = object.clone();
         object.body.layout = twin.version.record.body.layout.clone();
         Ok(object)

@@ -56,6 +56,8 @@ pub struct RestorePage {
     /// The keys that change, with `true` for those that lose their object.
     pub changes: Vec<(String, bool)>,
     pub failures: Vec<String>,
+    /// The keys whose earlier ACL gives others access that they do not have now. Only a preview finds them.
+    pub widened: Vec<String>,
     /// Key after which the next page begins.
     pub next: Option<String>,
 }
@@ -100,7 +102,12 @@ impl Restores<'_> {
         let mut results = stream::iter(changed).map(restore).buffered(PARALLEL);
         while let Some((key, actions)) = results.next().await {
             match actions {
-                Ok(actions) => page.count(key, &actions),
+                Ok(actions) => {
+                    if !applies && self.widens_access(scope, &key, &actions).await? {
+                        page.widened.push(key.clone());
+                    }
+                    page.count(key, &actions);
+                }
                 Err(RecoveryError::Store(error)) => return Err(error.into()),
                 Err(reason) => {
                     page.counts.failed += 1;
@@ -109,6 +116,23 @@ impl Restores<'_> {
             }
         }
         Ok(page)
+    }
+
+    async fn widens_access(
+        self,
+        scope: &RestoreScope,
+        key: &str,
+        actions: &[RestoreAction],
+    ) -> Result<bool, Error> {
+        let target = &scope.target.record;
+        for action in actions.iter().filter(|action| action.widens_access(&target.owner, &[])) {
+            let action = self.store.trash().without_blocked_grants(target, action.clone()).await?;
+            let current = self.store.objects().read_row(keys::current(target.id, key)).await?;
+            if action.widens_access(&target.owner, current.as_slice()) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Returns the next keys that have a version or an entry of the trash in the source, or an object in the target.
@@ -190,7 +214,7 @@ impl Restores<'_> {
         let key = ObjectKey::new(name.key.as_str()).or_else(|error| refuse(error.to_string()))?;
         for _ in 0..ATTEMPTS_MAX {
             let entry =
-                self.store.trash().entry(name).await?.filter(|entry| entry.name.id.kind != TrashKind::Added);
+                self.store.trash().entry(name).await?.filter(|entry| entry.name.id.kind.is_restorable());
             let entry = entry.ok_or_else(|| {
                 RecoveryError::Unknown(format!("the trash has no entry {} of {:?}", name.id, name.key))
             })?;
@@ -214,6 +238,7 @@ impl Restores<'_> {
                 }
                 _ => return refuse("this version is in the bucket already"),
             };
+            self.end_shares_of_successor(name).await?;
             if self.store.trash().undo(bucket, &key, &action, None).await? {
                 return Ok(());
             }

@@ -42,7 +42,10 @@ impl LaterChanges {
         let changes = self.0.entry(identity(version.record.head.version)).or_default();
         match name.id.kind {
             _ if changes.content.is_some() => {}
-            TrashKind::Removed | TrashKind::Renamed => changes.content = Some(Some(version)),
+            TrashKind::Removed | TrashKind::Renamed | TrashKind::Deleted => {
+                changes.content = Some(Some(version))
+            }
+            TrashKind::Purged => {}
             TrashKind::Added => changes.content = Some(None),
             TrashKind::Changed => drop(changes.metadata.get_or_insert(version.record)),
         }

@@ -4,6 +4,10 @@
 
 use super::Restores;
 use super::keys::RestoreScope;
+use crate::base::BucketId;
+use crate::base::Timestamp;
+use crate::meta::keys::trash::TrashKey;
+use crate::meta::records::SharedPath;
 use crate::store::Error;
 use crate::store::sharing::is_folder;
 
@@ -39,6 +43,31 @@ impl RestoredShares {
 }
 
 impl Restores<'_> {
+    /// Returns whether the links and shares of a key may have been made for another file than the one that it had at a time.
+    async fn had_other_file(self, (bucket, key): (BucketId, &str), at: Timestamp) -> Result<bool, Error> {
+        let moves = self.store.sharing().get(bucket, key).await?.moves;
+        Ok(moves.iter().any(|last| last.at > at)
+            || self.store.trash().has_changed_hands(bucket, key, at).await?)
+    }
+
+    /// Ends the links and shares of a key before an entry with the content of another file returns to it.
+    pub(super) async fn end_shares_of_successor(self, entry: &TrashKey) -> Result<(), Error> {
+        let (sharing, before) =
+            (self.store.sharing(), Timestamp::from_millis(entry.id.at.as_millis().saturating_sub(1)));
+        let is_shared = sharing.get(entry.bucket, &entry.key).await? != SharedPath::default();
+        if is_shared
+            && entry.id.kind.has_content()
+            && self.had_other_file((entry.bucket, &entry.key), before).await?
+        {
+            tracing::warn!(
+                key = entry.key,
+                "the links and shares of this key end, because another file is restored to it"
+            );
+            sharing.follow_path(entry.bucket, &entry.key, None).await?;
+        }
+        Ok(())
+    }
+
     /// Finds the links and shares inside the prefix of a restore, and those of the folders above it.
     pub(super) async fn shares_in(self, scope: &RestoreScope) -> Result<RestoredShares, Error> {
         let (bucket, mut shares) = (scope.target.record.id, RestoredShares::default());
@@ -54,9 +83,7 @@ impl Restores<'_> {
             .filter(|key| !key.is_empty())
             .filter(is_concerned)
         {
-            match bucket != scope.source
-                || self.store.trash().has_changed_hands(bucket, &key, scope.to).await?
-            {
+            match bucket != scope.source || self.had_other_file((bucket, &key), scope.to).await? {
                 true => shares.ending.push(key),
                 false => shares.staying.push(key),
             }

@@ -7,16 +7,26 @@ use std::sync::Arc;
 
 use proptest::prelude::*;
 
+use super::request::TimeRestore;
 use crate::base::Timestamp;
 use crate::base::VersionId;
+use crate::meta::records::BucketPublicAccess;
 use crate::meta::records::BucketVersioning;
+use crate::recovery::Recovery as _;
+use crate::s3::acl::Grant;
+use crate::s3::acl::Grantee;
+use crate::s3::acl::GranteeGroup;
+use crate::s3::acl::Permission;
 use crate::s3::name::BucketName;
 use crate::s3::object_lock::Retention;
 use crate::s3::object_lock::RetentionMode;
+use crate::s3::public_access::PublicAccessBlock;
 use crate::s3::versioning::Versioning;
 use crate::store::Bucket;
 use crate::store::ChangeOrigin;
+use crate::store::NewObject;
 use crate::store::fixture::Fixture;
+use crate::store::fixture::always;
 use crate::store::fixture::body;
 use crate::store::fixture::name;
 use crate::store::trash::tests::DAY;
@@ -233,4 +243,35 @@ async fn a_null_version_is_not_put_back_over_one_that_was_written_after_the_plan
     fixture.put(&bucket, "key", b"later").await;
     assert!(!trash.undo(&bucket, &name("key"), &action, Some(started)).await.unwrap());
     assert_eq!(fixture.get(&bucket, "key").await.unwrap(), b"later");
+}
+
+#[tokio::test]
+async fn a_restore_names_the_grants_that_it_brings_back_and_leaves_out_blocked_ones() {
+    let (fixture, bucket) = with_trash(DAY).await;
+    let block = async |block| {
+        fixture.configure(&bucket, |row| row.configure(&BucketPublicAccess(block))).await;
+    };
+    let public = Grant { grantee: Grantee::Group(GranteeGroup::AllUsers), permission: Permission::Read };
+    let guest = Grant::account("guest", Permission::Read);
+    for (key, grant) in [("public", &public), ("shared", &guest)] {
+        let new = NewObject { acl: Some(vec![grant.clone()]), ..NewObject::default() };
+        let staged = fixture.stage(b"content").await;
+        fixture.store.objects().put_object(&bucket, &name(key), new, staged, always).await.unwrap();
+    }
+    let to = moment(&fixture).await;
+    fixture.put(&bucket, "public", b"private").await;
+    fixture.put(&bucket, "shared", b"private").await;
+    let (restores, prefix) = (fixture.store.restores(), String::new());
+    let request =
+        TimeRestore { bucket: BucketName::new("bucket").unwrap(), prefix, to, into: None, settings: false };
+    let widened = async || {
+        restores.page(&restores.check(&request).await.unwrap().scope, None, false).await.unwrap().widened
+    };
+    block(None).await;
+    assert_eq!(widened().await, ["public", "shared"]);
+    block(Some(PublicAccessBlock::ALL)).await;
+    assert_eq!(widened().await, ["shared"]);
+    restore(&fixture, to).await;
+    let acl = async |key| fixture.object(&bucket, key).await.unwrap().record.body.acl.unwrap();
+    assert_eq!((acl("public").await, acl("shared").await), (Vec::new(), vec![guest]));
 }

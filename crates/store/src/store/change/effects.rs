@@ -6,7 +6,7 @@
 //! | trash | yes | yes | provisional | |
 //! | events | yes | yes | | yes |
 //! | replication, lifecycle tasks, folder marks, links, late writes, audit | yes | yes | | |
-//! | quota, reserve of disk space | yes | | reserve | |
+//! | quota, budgets of the trash, rules of a tree, reserve of disk space | yes | | reserve | |
 
 use std::time::Duration;
 
@@ -34,7 +34,10 @@ use crate::store::jobs::events::ObjectChange;
 use crate::store::objects::object::PendingObject;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::receipts::Receipt;
+use crate::store::sharing::GrantHeir;
 use crate::store::trash::Trash;
+use crate::store::trash::key_history::is_temporary;
+use crate::store::trash::saves::may_be_backup;
 
 /// The versions of one key that a commit removes, keeps in another form, and adds.
 #[derive(Default)]
@@ -102,6 +105,12 @@ impl VersionTransition<'_> {
             && !self.added.iter().any(|added| is_current(&added.row))
     }
 
+    /// Returns whether a key without a current object gets a new one.
+    fn gains_object(&self) -> bool {
+        let is_current = |row: &RowKey| row.family() == ColumnFamily::Current;
+        !self.old_rows().any(is_current) && self.added.iter().any(|added| is_current(&added.row))
+    }
+
     fn removal_of(added: &[AddedVersion<'_>], old: &records::Object, cause: Cause<'_>) -> Removal {
         let is_followed = matches!(cause, Cause::Copy(rules) if rules.keep_at_least.is_none());
         let identity = |records::Object { head, .. }: &records::Object| (head.modified, head.etag, head.size);
@@ -147,19 +156,21 @@ impl<'a> KeyChange<'a> {
         for row in transition.old_rows().filter(|row| !transition.writes(row)) {
             self.rows().delete(row.clone());
         }
-        if self.cause.origin().is_some() {
-            self.change_key(&transition).await?;
-        }
+        let ends_save = self.cause.origin().is_some() && self.change_key(&transition).await?;
         let VersionTransition { removed, kept, mut added, .. } = transition;
         // Old references go first, because a copy of an object onto itself references the same blobs again.
         for old in removed {
             let version = old.record.head.version;
-            self.remove_version(&old, VersionTransition::removal_of(&added, &old.record, self.cause)).await?;
+            let removal = VersionTransition::removal_of(&added, &old.record, self.cause);
+            self.remove_version(&old, removal, self.entry_for(removal).filter(|_| !ends_save)).await?;
             self.rows().expect(Expect::Revision(old.row, old.revision));
             // The entry of the replaced version shows the time.
             for new in added.iter_mut().filter(|new| new.version.object.head.version.is_same(version)) {
-                self.note_provenance(new);
-                new.provenance = Provenance::Dated;
+                // The history of a file follows it to its earlier key.
+                if !(self.keeps_files() && matches!(new.provenance, Provenance::Renamed(_))) {
+                    self.note_provenance(new);
+                    new.provenance = Provenance::Dated;
+                }
             }
         }
         for KeptVersion { old, row, new } in kept {
@@ -180,6 +191,9 @@ impl<'a> KeyChange<'a> {
         match self.cause {
             Cause::Request(_) => {
                 self.attempt.needs_quota |= transition.needs_quota();
+                self.attempt.leaves_temporary_name |= transition.added.iter().any(|added| {
+                    matches!(added.provenance, Provenance::Renamed(from) if is_temporary(from) && !is_temporary(self.key.key.as_str()))
+                });
                 if transition.needs_room() { self.store.check_room() } else { Ok(()) }
             }
             Cause::Copy(_) if !transition.added.is_empty() && !self.store.parts.has_room_for_rows() => {
@@ -189,22 +203,52 @@ impl<'a> KeyChange<'a> {
         }
     }
 
-    /// Adds the effects on the key as a whole.
-    async fn change_key(&mut self, transition: &VersionTransition<'_>) -> Result<(), Error> {
+    /// Returns whether this store records the history of the files in the bucket.
+    fn keeps_files(&self) -> bool {
+        self.cause.origin().is_some()
+            && self.key.versioning == Versioning::Never
+            && folder_marks::has_marks(self.key.bucket())
+    }
+
+    /// Returns the kind of entry that the trash gets for a removed version.
+    fn entry_for(&self, removal: Removal) -> Option<TrashKind> {
+        match removal {
+            Removal::Relocated => None,
+            Removal::Deleted if self.cause.is_rename() => Some(TrashKind::Renamed),
+            Removal::Deleted if self.keeps_files() => Some(TrashKind::Deleted),
+            _ => Some(TrashKind::Removed),
+        }
+    }
+
+    /// Adds the effects on the key as a whole. Returns `true` if the change deletes the backup file of a save, whose content the
+    /// trash keeps as a version of the saved file.
+    async fn change_key(&mut self, transition: &VersionTransition<'_>) -> Result<bool, Error> {
         let (store, key) = (self.store, self.key);
         folder_marks::touch(self.rows(), key);
-        let loses_object = transition.loses_object();
-        if loses_object {
-            store.sharing().follow(self.rows(), key, transition.heir).await?;
+        // The futures of the two rules for homes would enlarge that of every request.
+        if self.attempt.is_client_write && transition.gains_object() {
+            Box::pin(self.require_place_in_tree()).await?;
         }
-        let is_gone = loses_object && key.versioning == Versioning::Never;
-        if is_gone { Ok(()) } else { store.outbox().schedule_lifecycle_task(self.rows(), key) }
+        let (loses_object, mut saved) = (transition.loses_object(), None);
+        if loses_object {
+            let is_deletion = matches!(self.cause, Cause::Request(_)) && !self.cause.is_rename();
+            if is_deletion && self.keeps_files() && may_be_backup(key.key.as_str()) {
+                saved = Box::pin(store.trash().finish_save(self.rows(), key)).await?;
+            }
+            let heir = transition.heir.map(GrantHeir::Renamed).or(saved.as_deref().map(GrantHeir::Saved));
+            store.sharing().follow(self.rows(), key, heir).await?;
+        }
+        if !(loses_object && key.versioning == Versioning::Never) {
+            store.outbox().schedule_lifecycle_task(self.rows(), key)?;
+        }
+        Ok(saved.is_some())
     }
 
     async fn remove_version(
         &mut self,
         Object { row, record, .. }: &Object,
         removal: Removal,
+        kind: Option<TrashKind>,
     ) -> Result<(), Error> {
         let (store, key) = (self.store, self.key);
         let owner = || key.owner(record.head.version);
@@ -212,11 +256,6 @@ impl<'a> KeyChange<'a> {
         store.charges().discharge_version(self.rows(), (key.bucket, owner), record).await?;
         Receipt::delete_restore(self.rows(), key.bucket, key.key, &record.head);
         let is_rename = self.cause.is_rename();
-        let kind = match removal {
-            Removal::Relocated => None,
-            Removal::Deleted if is_rename => Some(TrashKind::Renamed),
-            _ => Some(TrashKind::Removed),
-        };
         self.release(record, kind).await?;
         let Some(origin) = self.cause.origin() else { return Ok(()) };
         if removal != Removal::Overwritten && !is_rename && store.audit().audits_deletes() {

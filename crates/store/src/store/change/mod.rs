@@ -15,6 +15,7 @@
 
 mod effects;
 mod placement;
+mod tree;
 
 use std::time::Duration;
 
@@ -24,6 +25,7 @@ use super::Store;
 use super::UpdateError;
 use super::commit::CommitOutcome;
 use super::commit::StagedBlobs;
+use super::folder_marks;
 use super::objects::versioned_key::VersionedKey;
 use crate::base::Timestamp;
 use crate::base::VersionId;
@@ -75,6 +77,10 @@ struct ChangeAttempt {
     follows_conflict: bool,
     changes_versions: bool,
     needs_quota: bool,
+    /// `true` if the change is a client's own write into a home or team folder, which must keep the rules of these.
+    is_client_write: bool,
+    /// `true` if it renames a temporary file to its real name. A refusal would leave that name without a file.
+    leaves_temporary_name: bool,
     /// Versions for the audit log.
     deleted: Vec<VersionId>,
 }
@@ -149,16 +155,24 @@ impl ObjectIndex<'_> {
         plan: impl AsyncFnOnce(KeyChange<'_>, &mut D) -> Result<T, UpdateError<R>> + Copy,
     ) -> Result<T, UpdateError<R>> {
         let store = self.store;
+        let is_client_write = !self.is_task
+            && matches!(cause, Cause::Request(origin) if origin.original().is_none())
+            && folder_marks::has_marks(key.bucket());
         let (mut retry, mut follows_conflict) = (store.commit_retry(&key.lock()), false);
         loop {
             retry.next_attempt().await?;
             let (epoch, mut attempt) =
                 (store.read_epoch(), ChangeAttempt::new(&key, cause, follows_conflict));
+            attempt.is_client_write = is_client_write;
             let result =
                 plan(KeyChange { store, key: &key, cause, attempt: &mut attempt, blobs }, draft).await?;
             if !attempt.changes_versions {
                 store.confirm_unchanged(epoch, Some(key.bucket)).await?;
                 return Ok(result);
+            }
+            let needs_room = is_client_write && attempt.needs_quota && !attempt.leaves_temporary_name;
+            if needs_room && !store.trash().make_room(key.bucket()).await? {
+                return Err(UpdateError::OverQuota);
             }
             match (store.commit_with_blobs(attempt.take_transaction(&key), blobs).await?, cause) {
                 (CommitOutcome::Committed, _) => {

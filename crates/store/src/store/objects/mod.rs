@@ -15,4 +15,7 @@ use crate::store::Store;
 #[derive(Clone, Copy)]
 pub struct ObjectIndex<'a> {
     pub(in crate::store) store: &'a Store,
+    /// `true` for the changes of a folder task. Its names and its room in the trash were checked as a whole, and a refusal of
+    /// single files would leave it half done.
+    pub(in crate::store) is_task: bool,
 }

@@ -11,6 +11,7 @@ use crate::meta::Transaction;
 use crate::meta::UsageDelta;
 use crate::meta::keys;
 use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
@@ -114,7 +115,43 @@ impl Trash<'_> {
         Ok(())
     }
 
-    fn without_content(self, version: VersionId) -> records::Object {
+    /// Deletes an entry in a transaction, and gives its content to the entry `heir`, which the caller writes.
+    pub(crate) async fn hand_over(
+        self,
+        transaction: &mut Transaction,
+        entry: &TrashEntry,
+        heir: &TrashKey,
+    ) -> Result<(), Error> {
+        entry.delete_rows(transaction);
+        for blob in self.store.objects().referenced_blobs(&entry.version.record).await? {
+            transaction.delete(keys::blobref(blob, &entry.version.row));
+            transaction.put_empty(keys::blobref(blob, &heir.entry()));
+        }
+        Ok(())
+    }
+
+    /// Gives an entry another id in a transaction.
+    pub(super) async fn move_entry(
+        self,
+        transaction: &mut Transaction,
+        bucket: &records::Bucket,
+        entry: &TrashEntry,
+        id: TrashId,
+    ) -> Result<(), Error> {
+        let name = TrashKey { id, ..entry.name.clone() };
+        transaction.expect(Expect::Absent(name.entry()));
+        self.hand_over(transaction, entry, &name).await?;
+        let expires = id.at.plus(self.keep_of(bucket)?.unwrap_or_default());
+        write_rows(
+            transaction,
+            &name,
+            &entry.version.record,
+            &TrashExpiry { bucket: bucket.name.clone(), expires },
+        );
+        Ok(())
+    }
+
+    pub(super) fn without_content(self, version: VersionId) -> records::Object {
         let mut object = self.store.objects().new_delete_marker("");
         object.head.version = version;
         object
@@ -200,6 +237,17 @@ impl Trash<'_> {
 }
 
 impl TrashEntry {
+    /// Returns whether the entry has an object that was deleted or overwritten.
+    pub(super) const fn is_removal(&self) -> bool {
+        matches!(self.name.id.kind, TrashKind::Removed | TrashKind::Deleted)
+            && !self.version.record.head.is_delete_marker
+    }
+
+    /// Returns whether the entry records that a restore has brought an object back.
+    pub(super) fn is_restore(&self) -> bool {
+        self.name.id.kind == TrashKind::Added && self.renamed_from().is_none()
+    }
+
     /// Returns the size for which the entry counts.
     pub(super) const fn counted_bytes(&self) -> u64 {
         self.name.id.kind.counted_bytes(&self.version.record)

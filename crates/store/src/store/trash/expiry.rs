@@ -1,7 +1,9 @@
 //! Deletes entries of the trash for good: when their time is over, when the trash is too large, or on request.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
+use super::key_history::is_temporary;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::meta::Expect;
@@ -9,6 +11,7 @@ use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys::trash;
 use crate::meta::keys::trash::TrashKey;
+use crate::meta::keys::trash::TrashKind;
 use crate::meta::records::BucketTrash;
 use crate::meta::records::TrashExpiry;
 use crate::meta::records::TrashSize;
@@ -24,6 +27,9 @@ const BATCH: usize = 500;
 
 /// Number of parts from which a transaction takes no further entry.
 const PARTS_PER_COMMIT: usize = 2000;
+
+/// Longest time between the two entries of one rename.
+const SAME_COMMIT: Duration = Duration::from_secs(1);
 
 impl Trash<'_> {
     /// Returns the id and the name of the next bucket that has entries, in the order of ids. It may have been deleted.
@@ -81,15 +87,49 @@ impl Trash<'_> {
         // The other keys keep their history.
         let horizon =
             entries.iter().map(|entry| entry.name.id.at).max().filter(|_| keys == KeySelection::ALL);
+        let temporary = self.temporary_copies(bucket, &entries).await?;
+        entries.extend(temporary);
         Ok((self.delete_entries(&entries, horizon).await?, next))
+    }
+
+    /// Returns the further entries that saves have left of these contents under temporary names, which no operator knows.
+    async fn temporary_copies(
+        self,
+        bucket: BucketId,
+        entries: &[TrashEntry],
+    ) -> Result<Vec<TrashEntry>, Error> {
+        let (mut known, mut copies) =
+            (HashSet::<_>::from_iter(entries.iter().map(|it| it.name.entry())), Vec::new());
+        for (from, id) in entries.iter().filter_map(|it| Some((it.renamed_from()?, it.name.id))) {
+            let after = TrashKey { bucket, key: from.to_owned(), id }.entry();
+            let next = match is_temporary(from) {
+                true => self.scan(trash::entries_of(bucket, from), Some(after), 1).await?.pop(),
+                false => None,
+            };
+            let is_departure = |it: &TrashEntry| {
+                it.name.id.kind == TrashKind::Renamed && it.name.id.at.since(id.at) < SAME_COMMIT
+            };
+            copies.extend(next.filter(|it| is_departure(it) && known.insert(it.name.entry())));
+        }
+        Ok(copies)
     }
 
     /// Deletes entries of one bucket, and moves its horizon forward to this time.
     pub async fn delete_entries(
         self,
-        mut entries: &[TrashEntry],
+        entries: &[TrashEntry],
         horizon: Option<Timestamp>,
     ) -> Result<TrashSize, Error> {
+        let deleted = self.try_delete_entries(entries, horizon).await?;
+        deleted.ok_or_else(|| Error::unavailable("the trash has changed meanwhile; try again"))
+    }
+
+    /// The same. Returns `None` if one of them has changed meanwhile.
+    pub(super) async fn try_delete_entries(
+        self,
+        mut entries: &[TrashEntry],
+        horizon: Option<Timestamp>,
+    ) -> Result<Option<TrashSize>, Error> {
         let mut deleted = TrashSize::default();
         while let Some(first) = entries.first() {
             let (mut transaction, mut parts) = (Transaction::new(), 0);
@@ -105,10 +145,10 @@ impl Trash<'_> {
             }
             failpoint!("store::trash::before_delete");
             if !self.store.try_commit(transaction).await? {
-                return Err(Error::unavailable("the trash has changed meanwhile; try again"));
+                return Ok(None);
             }
         }
-        Ok(deleted)
+        Ok(Some(deleted))
     }
 
     /// Adds the deletion of an entry and of its content to a transaction.

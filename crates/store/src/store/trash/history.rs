@@ -1,110 +1,153 @@
-//! Reads the trash as people see it: deleted files, and the earlier versions of a file.
+//! Reads the trash as people see it: deleted files, and the earlier versions of a file. People also purge files here.
 
+use std::collections::HashSet;
 use std::collections::VecDeque;
 
+use super::key_history::FileAt;
+use super::key_history::is_temporary;
+use super::pages::PAGE;
 use crate::base::BucketId;
 use crate::base::Timestamp;
-use crate::meta::keys::trash;
+use crate::base::VersionId;
+use crate::meta::Expect;
+use crate::meta::Transaction;
 use crate::meta::keys::trash::TrashId;
+use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
+use crate::meta::records::TrashExpiry;
+use crate::store::Bucket;
 use crate::store::Error;
-use crate::store::Object;
 use crate::store::sharing::is_folder;
 use crate::store::trash::Trash;
 use crate::store::trash::entries::TrashEntry;
+use crate::store::trash::entries::write_rows;
 
-/// Entries that are read at once.
-const PAGE: usize = 1000;
+/// Number of earlier versions that a file shows.
+const VERSIONS_MAX: usize = 200;
 
-/// Number of the last entries of a key that its history has.
-const ENTRIES_MAX: usize = 200;
+/// Number of renames that the list of versions follows.
+const RENAMES_MAX: usize = 64;
 
-/// Number of renames that a history follows.
-const RENAMES_MAX: usize = 16;
-
-impl TrashEntry {
-    /// Returns whether the entry has an object that was deleted or overwritten.
-    fn is_removed_object(&self) -> bool {
-        self.name.id.kind == TrashKind::Removed && !self.version.record.head.is_delete_marker
-    }
-}
+/// A key, and one of the files that have had it.
+type FilePlace = (String, FileAt);
 
 impl Trash<'_> {
-    /// Returns a page of the deleted files of a folder, or one deleted file, and the key after which the next page begins.
+    /// Returns a page of the deleted files that can return to their keys, and the key after which the next page begins.
     pub async fn deleted(
         self,
         bucket: BucketId,
         path: &str,
         after: Option<&str>,
     ) -> Result<(Vec<TrashEntry>, Option<String>), Error> {
-        self.removed((bucket, path), after, |_, current| current.is_none()).await
+        self.last_deleted((bucket, path), after, false).await
     }
 
-    /// Like [`Self::deleted`], for the files whose key has another content now.
+    /// Like [`Self::deleted`], for the files whose key another file has now.
     pub async fn replaced(
         self,
         bucket: BucketId,
         path: &str,
         after: Option<&str>,
     ) -> Result<(Vec<TrashEntry>, Option<String>), Error> {
-        let differs = |entry: &TrashEntry, current: Option<&Object>| {
-            current.is_some_and(|current| current.record.head.etag != entry.version.record.head.etag)
-        };
-        self.removed((bucket, path), after, differs).await
+        self.last_deleted((bucket, path), after, true).await
     }
 
-    /// Returns a page of the last removed object of each key. `is_wanted` also gets the current object of the key.
-    async fn removed(
+    async fn last_deleted(
         self,
         (bucket, path): (BucketId, &str),
         after: Option<&str>,
-        is_wanted: impl Fn(&TrashEntry, Option<&Object>) -> bool,
+        is_taken: bool,
     ) -> Result<(Vec<TrashEntry>, Option<String>), Error> {
-        let mut entries = match is_folder(path) {
-            true => {
-                let after = after.map(|key| trash::behind(trash::entries_of(bucket, key)));
-                self.scan(trash::entries_from(bucket, path), after, PAGE).await?
-            }
-            false => self.last_entries(bucket, path, None).await?.into(),
-        };
-        let next = entries.get(PAGE - 1).map(|last| last.name.key.clone());
-        if let Some(key) = &next {
-            entries.extend(self.last_entries(bucket, key, None).await?);
-        }
-        entries.retain(|entry| entry.name.id.kind != TrashKind::Changed);
-        let mut deleted = Vec::new();
-        for last in entries.chunk_by(|one, other| one.name.key == other.name.key).filter_map(<[_]>::last) {
-            let current = crate::meta::keys::current(bucket, &last.name.key);
-            if last.is_removed_object()
-                && is_wanted(last, self.store.objects().read_row(current).await?.as_ref())
-            {
-                deleted.push(last.clone());
-            }
-        }
-        Ok((deleted, next))
+        let (histories, next) = self.histories(bucket, path, after).await?;
+        let wanted = histories.iter().filter(|history| history.is_taken() == is_taken);
+        Ok((wanted.filter_map(|history| history.deleted_files().next().cloned()).collect(), next))
     }
 
     /// Returns the earlier versions of a file, newest first. Those from before a rename have its earlier key.
     pub async fn versions(self, bucket: BucketId, key: &str) -> Result<Vec<TrashEntry>, Error> {
-        let (mut versions, mut next) = (Vec::new(), Some((key.to_owned(), None)));
+        // Windows creates a file empty before it writes the content.
+        let is_placeholder =
+            |entry: &TrashEntry| entry.version.record.head.size == 0 && is_temporary(&entry.name.key);
+        let (mut entries, mut next) = (Vec::new(), VecDeque::from([(key.to_owned(), FileAt::Now)]));
         for _ in 0..=RENAMES_MAX {
-            let Some((key, before)) = next.take() else { break };
-            for entry in self.last_entries(bucket, &key, before).await?.into_iter().rev() {
-                if let Some(origin) = entry.renamed_from() {
-                    next = Some((origin.to_owned(), Some(entry.name.id)));
-                }
-                // The entries before a rename belong to another file that had this key.
-                if next.is_some() || entry.name.id.kind == TrashKind::Renamed {
-                    break;
-                }
-                versions.extend(Some(entry).filter(TrashEntry::is_removed_object));
-            }
+            let Some(place) = next.pop_front() else { break };
+            entries.extend(self.trace(bucket, place, &mut next).await?);
         }
-        versions.truncate(ENTRIES_MAX);
+        let mut versions =
+            Vec::from_iter(entries.into_iter().filter(|entry| entry.is_removal() && !is_placeholder(entry)));
+        versions.sort_by_key(|entry| std::cmp::Reverse(entry.name.id));
+        versions.truncate(VERSIONS_MAX);
         Ok(versions)
     }
 
-    /// Returns whether a key has had another file or folder after a time: by a rename, or by the deletion of a folder.
+    /// Returns the entries that a file has got at one key, and adds the places of its earlier entries to `next`. A file that was
+    /// renamed over another one has those of both.
+    async fn trace(
+        self,
+        bucket: BucketId,
+        (key, file): FilePlace,
+        next: &mut VecDeque<FilePlace>,
+    ) -> Result<Vec<TrashEntry>, Error> {
+        let history = match file {
+            FileAt::Now => self.history(bucket, &key).await?,
+            FileAt::Entry(id) | FileAt::Before(id) | FileAt::Rename(id) => {
+                self.history_at(bucket, &key, id).await?
+            }
+        };
+        let entries = Vec::from_iter(history.entries_of(file).into_iter().cloned());
+        for entry in &entries {
+            match entry.renamed_from().map(|from| (from.to_owned(), FileAt::Rename(entry.name.id))) {
+                // A file can have had many temporary names, which have no versions.
+                Some(origin) if is_temporary(&origin.0) => next.push_back(origin),
+                Some(origin) => next.push_front(origin),
+                None => {}
+            }
+        }
+        let first = entries.first().map(|first| first.name.id);
+        let is_cut = |first: &TrashId| history.entries.len() >= PAGE && history.entries[0].name.id == *first;
+        next.extend(first.filter(is_cut).map(|first| (key, FileAt::Before(first))));
+        Ok(entries)
+    }
+
+    /// Takes a deleted file and its earlier versions away from people. The operator can restore them until they expire.
+    /// Returns `false` if their entries have changed meanwhile.
+    pub async fn purge_file(self, bucket: &Bucket, deleted: &TrashKey) -> Result<bool, Error> {
+        let (mut last, mut next) =
+            (Vec::new(), VecDeque::from([(deleted.key.clone(), FileAt::Entry(deleted.id))]));
+        while let Some(place) = next.pop_front() {
+            last.extend(self.trace(deleted.bucket, place, &mut next).await?.pop());
+        }
+        // The oldest keys go first, so the file still leads to all that is left after an interruption.
+        for some in last.rchunks(PAGE) {
+            if !self.purge_up_to(bucket, some.iter()).await? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Purges each of these entries with the earlier ones that its file has at the same key. Returns `false` if one has changed meanwhile.
+    pub async fn purge_up_to(
+        self,
+        bucket: &Bucket,
+        last: impl Iterator<Item = &TrashEntry>,
+    ) -> Result<bool, Error> {
+        let (mut transaction, mut names) = (Transaction::new(), HashSet::new());
+        for TrashEntry { name, version } in last {
+            let purge = TrashKey { id: TrashId { kind: TrashKind::Purged, ..name.id }, ..name.clone() };
+            if !names.insert(purge.entry()) {
+                continue;
+            }
+            transaction.expect(Expect::Revision(version.row.clone(), version.revision));
+            transaction.expect(Expect::Absent(purge.entry()));
+            // Entries expire in the order of their ids, so it stays as long as those that it purges.
+            let expiry = TrashExpiry { bucket: bucket.record.name.clone(), expires: name.id.at };
+            write_rows(&mut transaction, &purge, &self.without_content(VersionId::NULL), &expiry);
+        }
+        Ok(names.is_empty() || self.store.try_commit(transaction).await?)
+    }
+
+    /// Returns whether a key has had another file or folder after a time: by a rename, or by a deletion.
     pub(crate) async fn has_changed_hands(
         self,
         bucket: BucketId,
@@ -112,34 +155,17 @@ impl Trash<'_> {
         after: Timestamp,
     ) -> Result<bool, Error> {
         let is_other = |entry: &TrashEntry| {
-            entry.name.id.kind == TrashKind::Renamed
-                || entry.renamed_from().is_some()
-                || is_folder(key) && entry.is_removed_object()
+            matches!(entry.name.id.kind, TrashKind::Renamed | TrashKind::Deleted)
+                || is_folder(key) && entry.is_removal()
         };
-        let mut entries = self.last_entries(bucket, key, None).await?;
+        let mut entries = self.last_entries(bucket, key).await?;
         entries.retain(|entry| entry.name.id.at > after);
+        let is_save = |index: usize, from: &str| {
+            is_temporary(from) && index > 0 && entries[index - 1].name.id.kind == TrashKind::Removed
+        };
+        let has_arrived = (0..entries.len())
+            .any(|index| entries[index].renamed_from().is_some_and(|from| !is_save(index, from)));
         // So many entries may have pushed out that of a rename.
-        Ok(entries.len() == ENTRIES_MAX || entries.iter().any(is_other))
-    }
-
-    /// Returns the last entries of a key, oldest first.
-    async fn last_entries(
-        self,
-        bucket: BucketId,
-        key: &str,
-        before: Option<TrashId>,
-    ) -> Result<VecDeque<TrashEntry>, Error> {
-        let (mut last, mut after) = (VecDeque::new(), None);
-        loop {
-            let entries = self.scan(trash::entries_of(bucket, key), after, PAGE).await?;
-            after = entries.get(PAGE - 1).map(|entry| entry.name.entry());
-            last.extend(
-                entries.into_iter().filter(|entry| before.is_none_or(|before| entry.name.id < before)),
-            );
-            last.drain(..last.len().saturating_sub(ENTRIES_MAX));
-            if after.is_none() {
-                return Ok(last);
-            }
-        }
+        Ok(entries.len() >= PAGE || has_arrived || entries.iter().any(is_other))
     }
 }

@@ -3,16 +3,24 @@
 //! The trash of a bucket is an undo log. `entries` writes it in the commits of the changes, `buckets` keeps the rows of
 //! deleted buckets and replaced settings, and `expiry` deletes old entries. `recovery::restore` reads the log.
 //!
+//! In a home or team folder, the log is also the history of the files: `pages` reads it, `key_history` finds them in it, `history` shows them to
+//! people, `saves` keeps a file whole through a save, and `budgets` and `thinning` bound the size.
+//!
 //! Invariants:
 //! - An entry owns the content of its version. Only rows and references move; no bytes are copied.
 //! - The entries of a bucket expire in the order of time, and the horizon moves in the same commit. So every change after
-//!   [`Trash::complete_since`] has an entry, unless an administrator has emptied its prefix.
+//!   [`Trash::complete_since`] has an entry, unless an administrator has emptied its prefix or it was thinned out.
 //! - An entry expires no earlier than the setting said when it was written. Only a size limit or an emptying is faster.
 
 pub mod buckets;
+pub(in crate::store) mod budgets;
 pub mod entries;
 pub(crate) mod expiry;
 mod history;
+pub mod key_history;
+pub mod pages;
+pub(in crate::store) mod saves;
+mod thinning;
 pub(crate) mod undo;
 
 use std::sync::atomic::Ordering;

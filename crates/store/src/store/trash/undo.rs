@@ -16,6 +16,7 @@ use crate::meta::keys;
 use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::records;
+use crate::s3::acl::Grant;
 use crate::s3::name::ObjectKey;
 use crate::s3::operation::Operation;
 use crate::s3::versioning::Versioning;
@@ -72,6 +73,24 @@ impl RestoreAction {
             )),
             _ => Ok(()),
         }
+    }
+
+    /// Returns whether the action gives others than the owners access that none of these versions gives them.
+    pub(crate) fn widens_access(&self, bucket_owner: &str, versions: &[Object]) -> bool {
+        let version = match self {
+            Self::PutBack(past) | Self::Copy(past) => &past.record,
+            Self::Update(updated) => &updated.record,
+            Self::RemoveMarker(_) | Self::Delete => return false,
+        };
+        let is_own = |grant: &Grant| {
+            [bucket_owner, &version.head.owner]
+                .iter()
+                .any(|owner| *grant == Grant::account(owner, grant.permission))
+        };
+        let is_in_force = |grant: &Grant| {
+            versions.iter().any(|it| it.record.body.acl.iter().flatten().any(|it| it == grant))
+        };
+        version.body.acl.iter().flatten().any(|grant| !is_own(grant) && !is_in_force(grant))
     }
 
     /// Returns whether the action replaces, hides or changes the latest version of its key.
@@ -155,6 +174,7 @@ impl Trash<'_> {
                 "the other site has deleted its content from the archive".to_owned(),
             ));
         }
+        let action = &self.without_blocked_grants(&bucket.record, action.clone()).await?;
         let plan = async |change: KeyChange<'_>, _: &mut ()| match change.follows_conflict() {
             true => Ok(false),
             false => self.plan_undo(change, action, started).await,
@@ -164,6 +184,25 @@ impl Trash<'_> {
             .objects()
             .change(key, Cause::Restore(&action.origin()), &mut StagedBlobs::default(), &mut (), plan)
             .await
+    }
+
+    /// Returns an action without the public grants that the bucket blocks now.
+    pub(crate) async fn without_blocked_grants(
+        self,
+        bucket: &records::Bucket,
+        mut action: RestoreAction,
+    ) -> Result<RestoreAction, Error> {
+        let version = match &mut action {
+            RestoreAction::PutBack(past) | RestoreAction::Copy(past) => &mut past.record,
+            RestoreAction::Update(updated) => &mut updated.record,
+            RestoreAction::RemoveMarker(_) | RestoreAction::Delete => return Ok(action),
+        };
+        if let Some(grants) = &mut version.body.acl
+            && self.store.blocks_grants(bucket, grants).await?
+        {
+            grants.retain(|grant| !grant.is_public());
+        }
+        Ok(action)
     }
 
     /// Returns whether an action needs archived files that are gone. An entry from a comparison with another site does not protect them.

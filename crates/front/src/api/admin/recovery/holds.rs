@@ -1,6 +1,8 @@
 //! Describes the holds of a deployment for its status.
 
 use super::wire::HoldDocument;
+use crate::api::admin::components::ComponentKind;
+use crate::api::admin::components::Survey;
 use crate::api::admin::wire::Job;
 use crate::s3::date;
 use crate::store::holds::IMPLAUSIBLE_JUMP;
@@ -11,7 +13,7 @@ use crate::store::records::JobHold;
 pub(super) fn describe(
     JobHold { cause, mut jobs }: JobHold,
     existing: &[Job],
-    reasons: &mut Vec<String>,
+    survey: &mut Survey,
 ) -> Option<HoldDocument> {
     jobs.retain(|name| existing.iter().any(|job| job.name == *name));
     if jobs.is_empty() {
@@ -33,9 +35,9 @@ pub(super) fn describe(
             (jump(seconds), is_suspect.then_some("the clock is right"), Some(date::iso(until)))
         }
     };
-    reasons.extend(
-        condition.map(|condition| format!("{reason}, so jobs are held: run `holdall adopt` if {condition}")),
-    );
+    let problem =
+        condition.map(|condition| format!("{reason}, so jobs are held: run `holdall adopt` if {condition}"));
+    survey.add_problems(ComponentKind::Deployment, "", problem);
     Some(HoldDocument { reason, jobs, until })
 }
 

@@ -14,6 +14,9 @@ use std::time::Duration;
 
 use actix_web::HttpResponse;
 
+use super::components::ComponentKind;
+use super::components::Evidence;
+use super::components::Survey;
 use super::endpoints::Operation;
 use super::error::AdminError;
 use super::error::AdminErrorKind;
@@ -26,6 +29,7 @@ use crate::jobs::Command;
 use crate::recovery::Recovery as _;
 use crate::recovery::RecoveryError;
 use crate::recovery::archive_scrub::ArchiveScrub;
+use crate::recovery::standby::SiteStatus;
 use crate::s3::date;
 use crate::s3::name::BucketName;
 use crate::store::Store;
@@ -65,63 +69,62 @@ pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, A
     }
 }
 
-/// Returns the state of the trash, the backups and the standby, and adds their problems to the reasons of a status.
+/// Returns the state of the trash, the backups and the standby, and reports them to a survey.
 pub(super) async fn report(
     store: &Store,
     jobs: &[Job],
-    reasons: &mut Vec<String>,
+    survey: &mut Survey,
 ) -> Result<wire::RecoveryReport, AdminError> {
-    let (trash, plans) = (store.trash().total().await?, store.backups().plans().await?);
+    let trash = store.trash().total().await?;
     if trash.bytes > 0 {
-        let hint = format!(
-            "; the trash holds {}, which `holdall trash empty` frees",
-            crate::config::about_size(trash.bytes)
-        );
-        reasons
-            .iter_mut()
-            .filter(|reason| reason.contains(" full"))
-            .for_each(|reason| reason.push_str(&hint));
+        let size = crate::config::about_size(trash.bytes);
+        survey.advise(" full", &format!("; the trash holds {size}, which `holdall trash empty` frees"));
     }
-    reasons.extend(plans.iter().filter_map(|plan| plan.problem(store.now())));
+    let plans = store.backups().plans().await.map_err(AdminError::from);
+    let plans = survey.tolerate(ComponentKind::BackupTarget, plans).unwrap_or_default();
+    for plan in &plans {
+        let evidence = Evidence::of(plan.last.as_ref().map(|last| last.time), plan.error().is_some());
+        survey.report(ComponentKind::BackupTarget, &plan.name, evidence, plan.problem(store.now()));
+    }
     if jobs.iter().any(|job| job.name == ArchiveScrub::JOB && job.state == "paused") {
-        reasons.extend(ArchiveScrub::saved(store).await?.problem());
+        survey.add_problems(
+            ComponentKind::Job,
+            ArchiveScrub::JOB,
+            ArchiveScrub::saved(store).await?.problem(),
+        );
     }
     let site = store.sites().site_status().await?;
-    reasons.extend(site.as_ref().and_then(|site| {
-        match (site.state.role, site.lag) {
-            (SiteRole::Retired, Some(_)) => {
-                Some("this site refuses writes while it hands over to its standby".to_owned())
-            }
-            (SiteRole::Retired, _) => Some(
-                "this site refuses writes, because its standby has taken over; run `holdall site add` there"
-                    .to_owned(),
-            ),
-            _ if site.lacks_archive => Some(
-                "this site cannot read archived objects: give it the `archive.*` settings of the other site"
-                    .to_owned(),
-            ),
-            (_, Some(_)) if !site.is_complete => Some("the standby has not got all data yet".to_owned()),
-            (_, Some(lag)) if lag > LAG_MAX => {
-                Some(format!("the standby is {} seconds behind its primary", lag.as_secs()))
-            }
-            _ => None,
-        }
-    }));
-    let holds = store
-        .holds()
-        .list()
-        .await?
-        .into_iter()
-        .filter_map(|hold| holds::describe(hold, jobs, reasons))
-        .collect();
-    let backups = plans.into_iter().map(Into::into).collect();
+    if let Some(site) = &site {
+        let evidence = if site.lag.is_some() { Evidence::Examined } else { Evidence::Missing(None) };
+        survey.report(ComponentKind::Site, "", evidence, site_problem(site));
+    }
+    let holds =
+        store.holds().list().await?.into_iter().filter_map(|hold| holds::describe(hold, jobs, survey));
     Ok(wire::RecoveryReport {
         trash_entries: trash.entries,
         trash_bytes: trash.bytes,
-        backups,
+        backups: plans.into_iter().map(Into::into).collect(),
         site: site.map(Into::into),
-        holds,
+        holds: holds.collect(),
     })
+}
+
+fn site_problem(site: &SiteStatus) -> Option<String> {
+    let problem = match (site.state.role, site.lag) {
+        (SiteRole::Retired, Some(_)) => "this site refuses writes while it hands over to its standby",
+        (SiteRole::Retired, _) => {
+            "this site refuses writes, because its standby has taken over; run `holdall site add` there"
+        }
+        _ if site.lacks_archive => {
+            "this site cannot read archived objects: give it the `archive.*` settings of the other site"
+        }
+        (_, Some(_)) if !site.is_complete => "the standby has not got all data yet",
+        (_, Some(lag)) if lag > LAG_MAX => {
+            return Some(format!("the standby is {} seconds behind its primary", lag.as_secs()));
+        }
+        _ => return None,
+    };
+    Some(problem.to_owned())
 }
 
 impl RecoveryRequest<'_> {

@@ -10,6 +10,7 @@ use crate::api::admin::body;
 use crate::api::admin::endpoints::Operation;
 use crate::api::admin::error::AdminError;
 use crate::api::admin::handler::json;
+use crate::api::admin::health::count;
 use crate::recovery::Recovery as _;
 use crate::recovery::restore::keys::RestorePage;
 use crate::recovery::restore::request::CheckedRestore;
@@ -25,9 +26,15 @@ const PREFIX_BYTES_MAX: usize = 1024;
 impl RecoveryRequest<'_> {
     pub(super) async fn preview_restore(&self) -> Result<HttpResponse, AdminError> {
         let (request, after) = self.restore_request().await?;
-        let CheckedRestore { scope, creates, notes, .. } = self.store.restores().check(&request).await?;
+        let CheckedRestore { scope, creates, mut notes, .. } = self.store.restores().check(&request).await?;
         let mut page = self.store.restores().page(&scope, after.as_deref(), false).await?;
         page.failures.truncate(EXAMPLES_MAX);
+        if let Some(first) = page.widened.first() {
+            let keys = count(page.widened.len() as u64, "key gets", "keys get");
+            notes.push(format!(
+                "{keys} back an ACL that gives others access which they do not have now, such as {first:?}"
+            ));
+        }
         let examples = |removed: bool| {
             page.changes
                 .iter()

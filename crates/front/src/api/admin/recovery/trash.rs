@@ -116,7 +116,7 @@ impl RecoveryRequest<'_> {
         let next = entries.get(PAGE - 1).map(|last| token(&last.name));
         let entries = entries
             .into_iter()
-            .filter(|entry| entry.name.id.kind != TrashKind::Added)
+            .filter(|entry| entry.name.id.kind.is_restorable())
             .map(version_document)
             .collect();
         Ok(json(StatusCode::OK, &wire::TrashPage { entries, next }))

@@ -8,6 +8,7 @@ use crate::sys::machine::Usage;
 use crate::sys::metrics::EventTargetFigures;
 use crate::sys::metrics::Metrics;
 use crate::sys::metrics::VolumeFigures;
+use crate::sys::metrics_health::ComponentFigures;
 
 const ALERTS: &str = include_str!("../../../../../../deploy/monitoring/alerts.yml");
 const ALERT_TESTS: &str = include_str!("../../../../../../deploy/monitoring/alerts_test.yml");
@@ -49,6 +50,9 @@ fn all_metrics() -> String {
     metrics.refused_events(&[("target".to_owned(), 1)]);
     metrics.protection.tolerances(Some(1), 1);
     let second = std::time::Duration::from_secs(1);
+    let job =
+        ComponentFigures { kind: "job", name: "scrub", state: "ok", last_success: Some(Default::default()) };
+    metrics.health.set(true, [job].into_iter());
     metrics.recovery.trash(1, 1);
     metrics.recovery.backups([("/backup".to_owned(), second, Some(second))].into_iter());
     metrics.recovery.site_lag(Some(second));

@@ -68,13 +68,13 @@ function Trash({ bucket, choices }) {
       ${choices.length > 1 && html`<select aria-label=${t('trash.place')} onChange=${(/** @type {any} */ event) => (location.hash = `#/deleted/${event.target.value}`)}>
         ${choices.map(([value, name]) => html`<option value=${value} selected=${value === bucket}>${name}</option>`)}
       </select>`}
-      <button disabled=${entries.length === 0 && !data?.size} onClick=${() => purge(bucket)}><${Icon} name="trash" />${t('trash.empty')}</button>
+      <button disabled=${entries.length === 0 && !data?.size && !data?.full} onClick=${() => purge(bucket)}><${Icon} name="trash" />${t('trash.empty')}</button>
     <//>
     ${selection.chosen.length > 0
       ? html`<${SelectionBar} selection=${selection} items=${actions(bucket, selection.chosen)} />`
       : html`<div class="tools muted">${data?.days > 0 && t('trash.hint', { days: data.days })}</div>`}
     <${Trouble} error=${error} />
-    ${data?.size > (data?.limit ?? Infinity) && html`<p class="problem" role="status">${t('trash.overLimit', { size: size(data.size), limit: size(data.limit) })}</p>`}
+    ${data?.full && html`<p class="problem" role="status">${t('trash.overLimit', { size: size(data.size), limit: size(data.limit) })}</p>`}
     ${!data && !error && html`<p class="loading">${t('common.loading')}</p>`}
     ${data?.total > entries.length && html`<p class="status">${t('trash.newest', { shown: entries.length, number: data.total })}</p>`}
     ${data && entries.length === 0 && html`<${Empty} icon="trash" title=${data.size > 0 ? t('trash.onlyVersions', { size: size(data.size) }) : t('trash.none')} />`}

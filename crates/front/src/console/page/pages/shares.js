@@ -54,7 +54,7 @@ export default function Shares() {
       title: t('sharing.name'),
       cell: (/** @type {ShareLink} */ link) => html`<div class="linked"><${Thumbnail} entry=${{ name: link.key, isFolder: isFolderKey(link.key) }} />
         <div>${link.out_of_reach && !link.key ? t('sharing.outOfReach') : html`<a href=${folderAddress(link)}>${titleOf(link.bucket, link.key)}</a>`}<br />
-        <small>${t(`sharing.short_${link.access}`)}${link.has_password && ` · ${t('sharing.withPassword')}`}</small></div></div>`,
+        <small>${t(`sharing.short_${link.access}`)}${link.has_password && ` · ${t('sharing.withPassword')}`}${!showsAll && !link.token && link.key && ` · ${t('sharing.owner')}: ${link.owner}`}</small></div></div>`,
     },
     ...(showsAll ? [{ title: t('sharing.owner'), cell: (/** @type {ShareLink} */ link) => link.owner }] : []),
     {

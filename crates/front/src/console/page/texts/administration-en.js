@@ -183,6 +183,7 @@ export default {
     restoredSoFar: ({ number }) => `Files restored: ${number}`,
     job_backup: 'Makes backups',
     job_rescue: 'Takes lost parts from the second site or a backup',
+    job_health: 'Examines disks, engines, jobs and targets for the metrics',
     'job_recovery-metrics': 'Measures the trash, the backups and the second site',
     job_restore: 'Brings buckets back to an earlier state',
     job_site: 'Keeps the second site equal to this one',

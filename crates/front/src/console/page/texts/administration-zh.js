@@ -183,6 +183,7 @@ export default {
     restoredSoFar: ({ number }) => `已恢复文件：${number}`,
     job_backup: '创建备份',
     job_rescue: '从备用站点或备份取回丢失的数据',
+    job_health: '检查磁盘、引擎、任务和目标，并更新指标',
     'job_recovery-metrics': '统计回收站、备份和备用站点',
     job_restore: '将存储桶恢复到之前的状态',
     job_site: '使备用站点与本站点保持一致',

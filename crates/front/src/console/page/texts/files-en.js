@@ -129,7 +129,7 @@ export default {
     replacedAt: 'replaced',
     newVersion: 'Upload a new version',
     newVersionHint: ({ name }) => `It replaces “${name}”, and gets this name. The owner can bring the old one back.`,
-    superseded: ({ name, number }) => `A new file has the name “${name}”${number > 1 ? `, and ${format(number - 1)} more names are taken` : ''}. The deleted one is under “Older versions” in its menu.`,
+    superseded: ({ name, number }) => `A new file has the name “${name}”${number > 1 ? `, and ${format(number - 1)} more names are taken` : ''}. The deleted one stays in the trash; rename the new one to restore it.`,
   },
   uploads: {
     title: 'Uploads',
@@ -287,11 +287,11 @@ export default {
     purgeTitle: values => `Delete ${what(values)} for good?`,
     empty: 'Empty the trash',
     emptyTitle: 'Empty the trash?',
-    emptyText: 'All deleted files and all older versions are deleted for good. This cannot be undone.',
+    emptyText: 'All deleted files and all older versions are deleted for good. You cannot undo this.',
     denied: 'You may not delete for good. Sign in with your password, or ask an administrator.',
     full: 'The trash is full. Empty it, or ask the owner of the folder.',
     open: 'Open the trash',
-    overLimit: ({ size, limit }) => `The trash is full: it holds ${size} with older versions, and has room for ${limit}. Uploads, copies and moves fail until you delete some of it for good.`,
+    overLimit: ({ size, limit }) => `The trash is full: it holds ${size} with older versions, and has room for ${limit} of each. Uploads, copies and moves fail until you delete some of it for good.`,
     onlyVersions: ({ size }) => `Older versions of files take ${size}. Emptying the trash deletes them, too.`,
   },
   tasks: {

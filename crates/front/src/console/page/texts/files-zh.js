@@ -126,7 +126,7 @@ export default {
     replacedAt: '替换于',
     newVersion: '上传新版本',
     newVersionHint: ({ name }) => `它将替换“${name}”并沿用该名称。所有者可以恢复旧版本。`,
-    superseded: ({ name, number }) => `“${name}”${number > 1 ? `等 ${format(number)} 个名称` : ''}已被新文件使用。被删除的文件在其菜单的“历史版本”中。`,
+    superseded: ({ name, number }) => `“${name}”${number > 1 ? `等 ${format(number)} 个名称` : ''}已被新文件使用。被删除的文件仍在回收站中；重命名新文件后即可还原。`,
   },
   uploads: {
     title: '上传',
@@ -288,7 +288,7 @@ export default {
     denied: '您无法彻底删除。请使用密码登录，或联系管理员。',
     full: '回收站已满。请清空回收站，或联系文件夹的所有者。',
     open: '打开回收站',
-    overLimit: ({ size, limit }) => `回收站已满：连同历史版本共 ${size}，上限为 ${limit}。彻底删除部分内容后才能继续上传、复制和移动。`,
+    overLimit: ({ size, limit }) => `回收站已满：连同历史版本共 ${size}，两者的上限各为 ${limit}。彻底删除部分内容后才能继续上传、复制和移动。`,
     onlyVersions: ({ size }) => `文件的历史版本占用 ${size}。清空回收站也会删除它们。`,
   },
   tasks: {

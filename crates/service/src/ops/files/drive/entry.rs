@@ -74,6 +74,8 @@ pub(super) struct EntryMaker {
     may_change: bool,
     /// `true` if the caller may read the files, and so their properties.
     may_read: bool,
+    /// `true` if folders get the size of their files. Sync clients ask their user before they download a large one.
+    counts_sizes: bool,
 }
 
 impl EntryMaker {
@@ -120,7 +122,12 @@ impl EntryMaker {
         };
         let id = self.store.folders().folder_id((self.bucket, self.epoch.as_ref()), key, marker).await?;
         let etag = digest(&[&id, epoch, &format!("{version}/{}", self.may_change)]);
-        Ok(DriveEntry { id, is_folder: true, etag, ..self.entry(key, marker) })
+        // The counters of the bucket have the size of its top.
+        let size = match self.epoch.as_ref().filter(|_| self.counts_sizes && !key.is_empty()) {
+            Some(epoch) => self.store.folders().folder_size(self.bucket, epoch, key).await?,
+            None => 0,
+        };
+        Ok(DriveEntry { id, is_folder: true, size, etag, ..self.entry(key, marker) })
     }
 }
 
@@ -143,7 +150,9 @@ impl Drive<'_> {
         at: &DriveLocation,
     ) -> Result<(DriveEntry, Vec<DriveEntry>, Option<EntryMaker>), Error> {
         let (mut entry, maker) = match &at.stored {
-            Some(path) => self.stored_entry(path).await.map(|(entry, maker)| (entry, Some(maker)))?,
+            Some(path) => {
+                self.stored_entry(path, at.path.is_sync).await.map(|(entry, maker)| (entry, Some(maker)))?
+            }
             None => (list_entry(at.path.names.first().map_or("", String::as_str)), None),
         };
         entry.may_remove &= !at.is_mount;
@@ -210,7 +219,7 @@ impl Drive<'_> {
     async fn mount_entries(&self, at: &DriveLocation, mounts: Vec<Mount>) -> Result<Vec<DriveEntry>, Error> {
         let mut entries = Vec::new();
         for Mount { name, path, is_folder } in mounts {
-            match self.stored_entry(&path).await {
+            match self.stored_entry(&path, at.path.is_sync).await {
                 Ok((entry, _)) => entries.push(DriveEntry { name, may_remove: false, ..entry }),
                 Err(error) if matches!(error.code, ErrorCode::NoSuchKey | ErrorCode::NoSuchBucket) => {}
                 // The place is there. The error comes when it is opened.
@@ -232,7 +241,11 @@ impl Drive<'_> {
         Ok(entries)
     }
 
-    async fn stored_entry(&self, path: &BucketPath) -> Result<(DriveEntry, EntryMaker), Error> {
+    async fn stored_entry(
+        &self,
+        path: &BucketPath,
+        is_sync: bool,
+    ) -> Result<(DriveEntry, EntryMaker), Error> {
         let (bucket, store) = (self.files.open(&path.bucket).await?, &self.files.service.store);
         let occupant = self.visible(&bucket, path).await?.ok_or_else(not_found)?;
         let probe =
@@ -248,6 +261,7 @@ impl Drive<'_> {
                 && self.files.allows(&bucket, FileAccess::Object(Operation::PutObject, &probe)).await?,
             may_read: object_key(&probe).is_ok()
                 && self.files.allows(&bucket, FileAccess::Object(Operation::GetObject, &probe)).await?,
+            counts_sizes: is_sync && self.files.allows(&bucket, FileAccess::ListAll(&path.folder())).await?,
         };
         let entry = match occupant {
             Occupant::File(file) => maker.file(&path.stem, &file.record),
@@ -259,8 +273,12 @@ impl Drive<'_> {
                     true => Some(space_of(store, &bucket).await?),
                     false => None,
                 };
-                let size = space.filter(|_| path.stem.is_empty()).map_or(0, |(used, _)| used);
-                DriveEntry { space, size, ..entry }
+                let size = space.filter(|_| path.stem.is_empty()).map_or(entry.size, |(used, _)| used);
+                // A client keeps the free space of a folder as long as its ETag.
+                let quota = space.filter(|_| path.stem.is_empty()).and_then(|(_, quota)| quota);
+                let etag = quota
+                    .map_or_else(|| entry.etag.clone(), |quota| digest(&[&entry.etag, &quota.to_string()]));
+                DriveEntry { space, size, etag, ..entry }
             }
         };
         Ok((entry, maker))

@@ -111,7 +111,7 @@ async function restoreLists(bucket, lists, times, success = t('files.restored'))
     try {
       started.push(await start(keys));
     } catch (/** @type {any} */ error) {
-      // A new file with the name of a deleted one has turned that into its older version.
+      // A deleted file cannot return while a new one has its name.
       const found = error.code === 'NoSuchKey' ? await existing(bucket, keys) : [];
       if (found.length === 0) throw error;
       taken.push(...found);

@@ -1,0 +1,186 @@
+//! Thins out the earlier versions in a home or team folder.
+//!
+//! To drop a version is to forget its save: the version before it takes over its time, so a restore finds a file at every time at
+//! which there was one. The versions go first that were current for the shortest time, compared with their age. The oldest version
+//! of a file never goes, so no number of overwrites pushes out what was there before them.
+
+use std::collections::HashSet;
+
+use super::Trash;
+use super::budgets::cost;
+use super::entries::TrashEntry;
+use super::key_history::FileAt;
+use super::key_history::KeyHistory;
+use super::key_history::TrashStage;
+use super::key_history::is_same_write;
+use super::key_history::is_temporary;
+use crate::base::BucketId;
+use crate::base::Timestamp;
+use crate::meta::RowKey;
+use crate::meta::Transaction;
+use crate::meta::keys::trash::TrashId;
+use crate::meta::keys::trash::TrashKind;
+use crate::meta::records;
+use crate::store::Error;
+
+/// A change that the history can do without.
+pub(super) struct Dispensable {
+    /// The time for which its result was current, divided by its age.
+    pub(super) worth: f64,
+    /// The entries that go.
+    dropped: Vec<TrashEntry>,
+    /// The entry that takes over their time, and its new id.
+    heir: Option<(TrashEntry, TrashId)>,
+}
+
+impl KeyHistory {
+    /// Returns changes that can be dropped independently of each other.
+    pub(super) fn dispensable(&self, now: Timestamp) -> Vec<Dispensable> {
+        let at = |index| self.undone_deletion(index).or_else(|| self.superseded(index, now));
+        let temporary = (0..self.entries.len()).filter_map(|index| self.deleted_temporary(index));
+        let others = (0..self.entries.len()).filter_map(|index| Some((index, at(index)?)));
+        let mut found = Vec::from_iter(temporary.chain(others));
+        found.sort_by(|(_, one), (_, other)| one.worth.total_cmp(&other.worth));
+        // Neighbours of a dropped version stay in this round and gain worth, so the gaps grow evenly.
+        let mut is_used = vec![false; self.entries.len()];
+        found.retain(|(first, change)| {
+            let entries =
+                &mut is_used[*first..*first + change.dropped.len() + usize::from(change.heir.is_some())];
+            let is_free = !entries.contains(&true);
+            entries.iter_mut().for_each(|is_used| *is_used |= is_free);
+            is_free
+        });
+        found.into_iter().map(|(_, change)| change).collect()
+    }
+
+    /// Returns a deletion and its undo, which have left the file as it was.
+    fn undone_deletion(&self, index: usize) -> Option<Dispensable> {
+        let [deletion, undo] = self.entries.get(index..index + 2)? else { return None };
+        let is_undo = deletion.is_removal()
+            && undo.is_restore()
+            && is_same_write(&deletion.version.record, self.content_after(index)?);
+        is_undo.then(|| Dispensable { worth: 0.0, dropped: vec![deletion.clone(), undo.clone()], heir: None })
+    }
+
+    /// Returns a temporary file that was deleted and is not in the bin, with the index of its first entry.
+    fn deleted_temporary(&self, index: usize) -> Option<(usize, Dispensable)> {
+        let is_last = self.entries.get(index + 1).is_some_and(|_| !self.is_one_file(index, index + 1));
+        let entry = &self.entries[index];
+        let is_waste = entry.name.id.kind == TrashKind::Deleted
+            && self.stages[index] == TrashStage::History
+            && is_temporary(&entry.name.key)
+            && is_last;
+        let dropped = is_waste.then(|| self.unless_restored(index))??.to_vec();
+        Some((index + 1 - dropped.len(), Dispensable { worth: 0.0, dropped, heir: None }))
+    }
+
+    /// Returns the version or the metadata that has followed that of an entry, if a later one has replaced it too.
+    fn superseded(&self, index: usize, now: Timestamp) -> Option<Dispensable> {
+        let (earlier, kind) = (&self.entries[index], |entry: &TrashEntry| entry.name.id.kind);
+        // A file with a name of its own is no mere save, so one that was renamed over another stays.
+        let is_save = |from: &str| is_temporary(from) || is_temporary(&earlier.name.key);
+        let belongs_to_next = |entry: &&TrashEntry| {
+            earlier.is_removal()
+                && (kind(entry) == TrashKind::Changed || entry.renamed_from().is_some_and(is_save))
+        };
+        let next = index + 1 + self.entries[index + 1..].iter().take_while(belongs_to_next).count();
+        let later = self.entries.get(next)?;
+        // A restore finds its file by the content of the deletion.
+        let is_restored = kind(later) == TrashKind::Deleted
+            && self
+                .entries
+                .get(next + 1)
+                .is_none_or(|after| after.renamed_from().is_none() || !self.is_one_file(next, next + 1));
+        let is_metadata = kind(earlier) == TrashKind::Changed && kind(later) == TrashKind::Changed;
+        let is_pair = (earlier.is_removal() && later.is_removal() || is_metadata)
+            && !is_restored
+            && self.is_one_file(index, next)
+            && [index, next].iter().all(|index| self.stages[*index] == TrashStage::History);
+        // A standby takes an id that it knows for the entry that it has.
+        let number = later.name.id.number.checked_sub(1)?.min(earlier.name.id.number);
+        let (lifetime, age) =
+            (self.time_of(next).since(self.time_of(index)), now.distance(self.time_of(next)));
+        is_pair.then(|| Dispensable {
+            worth: (lifetime.as_millis() + 1) as f64 / (age.as_millis() + 1) as f64,
+            dropped: self.entries[index + 1..=next].to_vec(),
+            heir: Some((earlier.clone(), TrashId { number, ..later.name.id })),
+        })
+    }
+}
+
+impl Trash<'_> {
+    /// Drops changes, the least valuable first, until they have freed `needed` bytes of the budget. Returns `false` if that changes nothing, and nobody else has.
+    pub(super) async fn thin(
+        self,
+        bucket: &records::Bucket,
+        changes: Vec<Dispensable>,
+        needed: u64,
+    ) -> Result<bool, Error> {
+        /// Changes in one commit.
+        const BATCH: usize = 100;
+        let mut freed = 0;
+        for batch in changes.chunks(BATCH) {
+            let (mut transaction, mut planned, mut used) = (Transaction::new(), 0, HashSet::new());
+            for change in batch {
+                if freed + planned < needed {
+                    planned += self.drop_change((&mut transaction, &mut used), bucket, change).await?;
+                }
+            }
+            // After a conflict, another server is thinning too, or entries have expired. Only a new survey tells what is left.
+            if planned > 0 && !self.store.try_commit(transaction).await? {
+                return Ok(true);
+            }
+            freed += planned;
+        }
+        Ok(freed > 0)
+    }
+
+    /// Returns entries with those at the earlier keys of their content, which keep it too. Returns `None` if the content is more
+    /// than a save: it has versions under a name of its own, was restored, or has had more keys than a save needs.
+    async fn with_earlier_keys(
+        self,
+        bucket: BucketId,
+        entries: &[TrashEntry],
+    ) -> Result<Option<Vec<TrashEntry>>, Error> {
+        /// Renames in one save: from a temporary file, and to a backup file.
+        const RENAMES_MAX: usize = 2;
+        let (mut all, mut next, mut renames) = (entries.to_vec(), 0, 0);
+        while let Some(entry) = all.get(next) {
+            next += 1;
+            let Some(from) = entry.renamed_from() else { continue };
+            let history = self.history_at(bucket, from, entry.name.id).await?;
+            let earlier = history.entries_of(FileAt::Rename(entry.name.id));
+            let has_past = |it: &&TrashEntry| it.is_restore() || it.is_removal() && !is_temporary(from);
+            renames += 1;
+            if renames > RENAMES_MAX || earlier.iter().any(has_past) {
+                return Ok(None);
+            }
+            all.extend(earlier.into_iter().cloned());
+        }
+        Ok(Some(all))
+    }
+
+    /// Adds the removal of a change to a transaction, and returns the bytes that it frees. `used` are the entries that the
+    /// transaction changes already.
+    async fn drop_change(
+        self,
+        (transaction, used): (&mut Transaction, &mut HashSet<RowKey>),
+        bucket: &records::Bucket,
+        Dispensable { dropped: own, heir, .. }: &Dispensable,
+    ) -> Result<u64, Error> {
+        let Some(dropped) = self.with_earlier_keys(bucket.id, own).await? else { return Ok(0) };
+        let rows =
+            || dropped.iter().chain(heir.iter().map(|(entry, _)| entry)).map(|entry| &entry.version.row);
+        if rows().any(|row| used.contains(row)) {
+            return Ok(0);
+        }
+        used.extend(rows().cloned());
+        for entry in &dropped {
+            self.delete_entry(transaction, entry).await?;
+        }
+        if let Some((entry, id)) = heir.as_ref().filter(|(entry, id)| entry.name.id != *id) {
+            self.move_entry(transaction, bucket, entry, *id).await?;
+        }
+        Ok(dropped.iter().map(cost).sum())
+    }
+}
