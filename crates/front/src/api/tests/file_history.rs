@@ -64,8 +64,8 @@ impl Person<'_> {
     /// Restores the home as its operator does.
     async fn restore_to(&self, time: Timestamp) -> Result<(), crate::store::Error> {
         let store = &self.server.fixture.store;
-        store.start_restore(BucketName::new(&self.home).unwrap(), time).await?;
-        store.finish_restores().await
+        Box::pin(store.start_restore(BucketName::new(&self.home).unwrap(), time)).await?;
+        Box::pin(store.finish_restores()).await
     }
 
     async fn size_of(&self, key: &str) -> usize {
@@ -149,6 +149,19 @@ proptest! {
             }
         });
     }
+}
+
+#[actix_rt::test]
+async fn a_deletion_that_was_undone_is_no_version_after_a_rename() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    ada.save("draft", 1).await;
+    ada.remove("draft").await;
+    ada.call("POST", "restore", json!({ "keys": ["draft"] })).await;
+    moment(&server).await;
+    ada.rename_over("draft", "report").await;
+    ada.save("report", 2).await;
+    assert_eq!(ada.earlier("report").await, [1]);
 }
 
 #[actix_rt::test]

@@ -78,7 +78,8 @@ impl Server {
         let request = if body.is_empty() { request } else { request.set_payload(body.to_vec()) };
         let (request, payload) = request.to_http_parts();
         let console = Console::new(Arc::clone(&self.pipeline), crate::config::Console::default());
-        let response = console.serve(request, payload).await;
+        // A debug build gives each future its own place on the stack, which a test with many requests would exhaust.
+        let response = Box::pin(console.serve(request, payload)).await;
         match response.body().size() {
             actix_web::body::BodySize::Stream => {
                 let status = response.status().as_u16();

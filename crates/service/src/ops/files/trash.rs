@@ -13,6 +13,7 @@ use super::list::FileFacts;
 use super::object_key;
 use crate::base::SignInMethod;
 use crate::base::Timestamp;
+use crate::meta::keys::trash::TrashKind;
 use crate::ops::Error;
 use crate::ops::bucket::configured;
 use crate::ops::staging::is_trash_full;
@@ -295,12 +296,8 @@ impl FileLayer<'_> {
         let mut versions = Vec::new();
         for entry in self.store().trash().versions(bucket.id(), key).await? {
             let is_other = entry.version.record.head.etag != current.etag;
-            // A deletion that was undone has the same content as a later version.
-            let is_new = versions
-                .iter()
-                .all(|later: &TrashEntry| later.version.record.head != entry.version.record.head);
             if is_other
-                && is_new
+                && !versions.iter().any(|later| repeats(later, &entry))
                 && self.allows(bucket, FileAccess::Object(Operation::GetObject, &entry.name.key)).await?
             {
                 versions.push(entry);
@@ -340,4 +337,10 @@ impl FileLayer<'_> {
             Err(_) => Err(Error::new(ErrorCode::NoSuchBucket)),
         }
     }
+}
+
+/// Returns whether a later version has the content of an earlier one because that was restored. A rename changes the date.
+fn repeats(later: &TrashEntry, earlier: &TrashEntry) -> bool {
+    let (one, other) = (&later.version.record.head, &earlier.version.record.head);
+    one == other || earlier.name.id.kind == TrashKind::Deleted && one.etag == other.etag
 }
