@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::Error;
 use super::Service;
 use super::bucket::configured;
+use super::staging::require_room_in_trash;
 use crate::base::Timestamp;
 use crate::ops::bucket::list::ranges;
 use crate::s3::error_code::ErrorCode;
@@ -154,6 +155,10 @@ impl Service {
         else {
             return error;
         };
+        // The commit of a copy or a rename refuses a full trash without saying so.
+        if let Err(full) = Box::pin(require_room_in_trash(&self.store, bucket)).await {
+            return if full.code == error.code { full } else { error };
+        }
         let Ok(usage) = self.store.buckets().usage(bucket.record.id).await else { return error };
         let limits = match (usage.quota.bytes, usage.quota.objects_max()) {
             (_, None) => return error,

@@ -271,6 +271,10 @@ async fn a_full_trash_stops_uploads_and_keeps_what_it_has() {
     let (status, refusal) = ada.s3("PUT", (&ada.home, "churn"), "more").await;
     assert!(status == 403 && refusal.contains("<Reason>TrashFull</Reason>"), "{status} {refusal}");
     assert_eq!(ada.rename("churn", "other").await.1["code"], "TrashFull");
+    let (source, copy) = (path_of((&ada.home, "churn")), path_of((&ada.home, "copy")));
+    let refusal =
+        server.on_console(Some(&ada.caller), "PUT", &copy, &[("x-amz-copy-source", &source)], b"").await;
+    assert_eq!(refusal.element("Reason"), "TrashFull");
     let home =
         server.fixture.store.buckets().get(&BucketName::new(&ada.home).unwrap()).await.unwrap().unwrap();
     assert_eq!(server.fixture.store.trash().expire(home.record.id, &ada.home).await.unwrap().entries, 0);
