@@ -42,6 +42,7 @@ use holdall_engines::meta::records::Record;
 use holdall_engines::meta::records::TrashedBucket;
 use holdall_engines::meta::records::Upload;
 use holdall_engines::meta::records::Usage;
+use holdall_store::store::trash::entries::counted_bytes;
 
 /// Results of the check of one metadata replica.
 pub(super) struct RowCheck<'a> {
@@ -207,7 +208,7 @@ impl<'a> RowCheck<'a> {
         let Some(object) = self.decode::<Object>(row) else { return Ok(()) };
         let counted = self.trash.entry(keys::trash::counters(name.bucket)).or_default();
         (counted.objects, counted.bytes) =
-            (counted.objects + 1, counted.bytes + name.id.kind.counted_bytes(&object) as i64);
+            (counted.objects + 1, counted.bytes + counted_bytes(name.id, &object) as i64);
         if !self.meta.contains(&name.by_time())? {
             self.findings
                 .add(FindingKind::RowDamaged, || format!("{}: it would never expire", row.key.describe()));

@@ -61,7 +61,7 @@ fn parts_bytes(count: u64, size: u64) -> u64 {
 }
 
 /// Returns the bytes for which a version counts in addition to its size.
-fn version_bytes(records::Object { head, body }: &records::Object) -> u64 {
+pub(super) fn version_bytes(records::Object { head, body }: &records::Object) -> u64 {
     let parts = parts_bytes(body.layout.parts_count().unwrap_or(0) as u64, head.size) - head.size;
     parts
         + metadata_bytes(

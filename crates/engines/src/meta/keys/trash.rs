@@ -53,8 +53,8 @@ impl TrashKind {
         !matches!(self, Self::Added | Self::Purged)
     }
 
-    /// Returns the size for which an entry counts. After a rename, the object shares its part files with the entry.
-    pub const fn counted_bytes(self, object: &Object) -> u64 {
+    /// Returns the size of the content that only an entry keeps. After a rename, the object shares its part files with the entry.
+    pub const fn content_bytes(self, object: &Object) -> u64 {
         if matches!(self, Self::Renamed) && !matches!(object.body.layout, Layout::Inline(_)) {
             0
         } else {
@@ -90,6 +90,9 @@ impl TrashId {
 
     /// Further bit if its version came from the primary. The true time of the change is then earlier, and unknown.
     pub const UNDATED: u32 = 1 << 29;
+
+    /// Bit in the number of an entry that also counts for its metadata. Entries of earlier formats count only for their content.
+    pub const CHARGED: u32 = 1 << 28;
 
     /// Returns whether the number has all of these bits.
     pub const fn has(self, bits: u32) -> bool {

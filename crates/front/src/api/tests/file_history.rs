@@ -297,6 +297,22 @@ async fn no_way_to_save_fills_the_trash() {
 }
 
 #[actix_rt::test]
+async fn large_metadata_counts_for_the_budget_of_the_versions() {
+    let (server, header) = (Server::new(), "x".repeat(5000));
+    let ada = server.registered("ada", 50_000).await;
+    let path = format!("/{}/empty", ada.home);
+    for _ in 0..40 {
+        let put =
+            server.on_console(Some(&ada.caller), "PUT", &path, &[("cache-control", &header)], b"").await;
+        assert_eq!(put.status, 200);
+    }
+    let store = &server.fixture.store;
+    let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap().record.id;
+    let size = store.trash().size(home).await.unwrap();
+    assert!((2..=12).contains(&size.entries) && size.bytes >= size.entries * 5000, "{size:?}");
+}
+
+#[actix_rt::test]
 async fn thinning_keeps_a_file_that_was_renamed_over_another() {
     let server = Server::new();
     let ada = server.registered("ada", 1000).await;

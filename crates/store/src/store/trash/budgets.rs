@@ -26,7 +26,7 @@ use crate::meta::records;
 use crate::meta::records::TrashSize;
 use crate::store::Error;
 
-/// Bytes for which the rows of an entry count, beside its content. They have its key twice, and its metadata.
+/// Bytes for which the rows of an entry count, beside its content and large metadata. They have its key twice.
 const ENTRY_BYTES: u64 = 2 << 10;
 
 /// Bytes of rows that each budget has in addition, so that a small quota still allows the rename of a folder.
@@ -70,7 +70,7 @@ struct BudgetSurvey {
 }
 
 /// Returns the bytes that an entry takes of its budget.
-pub(super) const fn cost(entry: &TrashEntry) -> u64 {
+pub(super) fn cost(entry: &TrashEntry) -> u64 {
     entry.counted_bytes() + ENTRY_BYTES
 }
 

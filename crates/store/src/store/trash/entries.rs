@@ -18,6 +18,8 @@ use crate::meta::records;
 use crate::meta::records::TrashExpiry;
 use crate::store::Error;
 use crate::store::Object;
+use crate::store::charges::version_bytes;
+use crate::store::folder_marks::has_marks;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::trash::Trash;
 
@@ -165,7 +167,10 @@ impl Trash<'_> {
         (kind, keep): (TrashKind, Duration),
         object: &records::Object,
     ) -> RowKey {
-        let (bucket, id) = (versioned_key.bucket(), self.new_id(kind));
+        let (bucket, mut id) = (versioned_key.bucket(), self.new_id(kind));
+        if has_marks(bucket) {
+            id.number |= TrashId::CHARGED;
+        }
         let name = TrashKey { bucket: bucket.id, key: versioned_key.key.as_str().to_owned(), id };
         write_rows(
             transaction,
@@ -249,8 +254,8 @@ impl TrashEntry {
     }
 
     /// Returns the size for which the entry counts.
-    pub(super) const fn counted_bytes(&self) -> u64 {
-        self.name.id.kind.counted_bytes(&self.version.record)
+    pub(super) fn counted_bytes(&self) -> u64 {
+        counted_bytes(self.name.id, &self.version.record)
     }
 
     /// Returns the earlier key of an object that has arrived by a rename.
@@ -269,6 +274,11 @@ impl TrashEntry {
     }
 }
 
+/// Returns the size for which an entry counts. In a home or team folder, large metadata counts as it does for the quota.
+pub fn counted_bytes(id: TrashId, object: &records::Object) -> u64 {
+    id.kind.content_bytes(object) + if id.has(TrashId::CHARGED) { version_bytes(object) } else { 0 }
+}
+
 /// Adds the rows of an entry to a transaction, without its content. Returns the key of the entry.
 pub(crate) fn write_rows(
     transaction: &mut Transaction,
@@ -279,7 +289,7 @@ pub(crate) fn write_rows(
     let entry = name.entry();
     transaction.put(entry.clone(), object);
     transaction.put(name.by_time(), expiry);
-    transaction.count_trash(name.bucket, UsageDelta::new(1, name.id.kind.counted_bytes(object) as i64));
+    transaction.count_trash(name.bucket, UsageDelta::new(1, counted_bytes(name.id, object) as i64));
     entry
 }
 

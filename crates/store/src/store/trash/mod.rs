@@ -181,7 +181,7 @@ impl Trash<'_> {
     }
 
     fn new_id(self, kind: TrashKind) -> TrashId {
-        let number = self.store.commits.trash_counter.fetch_add(1, Ordering::Relaxed) % TrashId::UNDATED;
+        let number = self.store.commits.trash_counter.fetch_add(1, Ordering::Relaxed) % TrashId::CHARGED;
         TrashId { at: self.store.clock.now(), number: number | self.origin, kind }
     }
 }
