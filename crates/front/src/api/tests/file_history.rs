@@ -13,6 +13,7 @@ use super::files::column;
 use crate::base::Timestamp;
 use crate::recovery::Recovery as _;
 use crate::s3::name::BucketName;
+use crate::store::trash::entries::KeySelection;
 use crate::sys::timer;
 
 const NAMES: [&str; 3] = ["a", "b", "c"];
@@ -239,6 +240,23 @@ async fn a_purge_reaches_every_key_that_a_file_has_had() {
     let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap().record.id;
     let histories = store.trash().histories(home, "", None).await.unwrap().0;
     assert_eq!((histories.len(), histories.iter().map(|history| history.used_bytes()).sum::<u64>()), (71, 0));
+}
+
+#[actix_rt::test]
+async fn erasing_a_key_leaves_its_content_under_no_earlier_key() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    ada.save("first", 7).await;
+    ada.remove("first").await;
+    ada.save("first", 10).await;
+    ada.rename_over("first", "second").await;
+    ada.rename_over("second", "third").await;
+    ada.remove("third").await;
+    ada.call("POST", "purge", json!({ "keys": ["third"] })).await;
+    let store = &server.fixture.store;
+    let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap().record.id;
+    store.trash().empty((home, KeySelection::Exact("third")), moment(&server).await, None).await.unwrap();
+    assert_eq!((ada.trash_bytes().await, ada.bin().await), (7, BTreeMap::from([("first".to_owned(), 7)])));
 }
 
 #[actix_rt::test]

@@ -87,31 +87,63 @@ impl Trash<'_> {
         // The other keys keep their history.
         let horizon =
             entries.iter().map(|entry| entry.name.id.at).max().filter(|_| keys == KeySelection::ALL);
-        let temporary = self.temporary_copies(bucket, &entries).await?;
-        entries.extend(temporary);
-        Ok((self.delete_entries(&entries, horizon).await?, next))
+        // The oldest copies go first, so the entries still lead to all that is left after an interruption.
+        let mut all = self.earlier_copies(keys, &entries).await?;
+        all.reverse();
+        all.extend(entries);
+        Ok((self.delete_entries(&all, horizon).await?, next))
     }
 
-    /// Returns the further entries that saves have left of these contents under temporary names, which no operator knows.
-    async fn temporary_copies(
+    /// Returns the further entries that renames have left of these contents, newest first. One key leads to all its earlier
+    /// keys. A prefix leads only to temporary ones, which no operator knows.
+    async fn earlier_copies(
         self,
-        bucket: BucketId,
+        keys: KeySelection<'_>,
         entries: &[TrashEntry],
     ) -> Result<Vec<TrashEntry>, Error> {
+        let is_exact = matches!(keys, KeySelection::Exact(_));
         let (mut known, mut copies) =
             (HashSet::<_>::from_iter(entries.iter().map(|it| it.name.entry())), Vec::new());
-        for (from, id) in entries.iter().filter_map(|it| Some((it.renamed_from()?, it.name.id))) {
-            let after = TrashKey { bucket, key: from.to_owned(), id }.entry();
-            let next = match is_temporary(from) {
-                true => self.scan(trash::entries_of(bucket, from), Some(after), 1).await?.pop(),
-                false => None,
-            };
-            let is_departure = |it: &TrashEntry| {
-                it.name.id.kind == TrashKind::Renamed && it.name.id.at.since(id.at) < SAME_COMMIT
-            };
-            copies.extend(next.filter(|it| is_departure(it) && known.insert(it.name.entry())));
+        for entry in
+            entries.iter().filter(|it| it.renamed_from().is_some_and(|from| is_exact || is_temporary(from)))
+        {
+            let mut arrival = Some(entry.clone());
+            while let Some(later) = arrival.take() {
+                let Some(departure) =
+                    self.departure_of(&later).await?.filter(|it| known.insert(it.name.entry()))
+                else {
+                    break;
+                };
+                if is_exact {
+                    arrival =
+                        self.arrival_before(&departure).await?.filter(|it| known.insert(it.name.entry()));
+                }
+                copies.push(departure);
+                copies.extend(arrival.clone());
+            }
         }
         Ok(copies)
+    }
+
+    /// Returns the entry that the rename of an arrival has left at the earlier key.
+    async fn departure_of(self, arrival: &TrashEntry) -> Result<Option<TrashEntry>, Error> {
+        let (Some(from), TrashKey { bucket, id, .. }) = (arrival.renamed_from(), &arrival.name) else {
+            return Ok(None);
+        };
+        let after = TrashKey { bucket: *bucket, key: from.to_owned(), id: *id }.entry();
+        let next = self.scan(trash::entries_of(*bucket, from), Some(after), 1).await?.pop();
+        Ok(next
+            .filter(|it| it.name.id.kind == TrashKind::Renamed && it.name.id.at.since(id.at) < SAME_COMMIT))
+    }
+
+    /// Returns the rename that has brought the content of an entry to its key, if it was not written there.
+    async fn arrival_before(self, entry: &TrashEntry) -> Result<Option<TrashEntry>, Error> {
+        let TrashKey { bucket, key, id } = &entry.name;
+        let earlier =
+            self.history_at(*bucket, key, *id).await?.entries.into_iter().filter(|it| it.name.id < *id);
+        let last =
+            earlier.rev().find(|it| !matches!(it.name.id.kind, TrashKind::Changed | TrashKind::Purged));
+        Ok(last.filter(|it| it.renamed_from().is_some()))
     }
 
     /// Deletes entries of one bucket, and moves its horizon forward to this time.
