@@ -81,6 +81,7 @@ pub(super) async fn serve(
 ) -> Result<Reply, Error> {
     let gateway = &console.pipeline.gateway;
     let (admitted, payload) = gateway.admit(Entrance::Console, request, None, HeadSignature, log).await?;
+    body.sent_by(&admitted);
     let caller = admitted.identity().caller();
     if caller.is_some() && !matches!(payload, PayloadVerification::Sha256(_)) {
         let message = "x-amz-content-sha256 must be the SHA-256 of the body";

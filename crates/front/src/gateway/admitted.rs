@@ -15,6 +15,7 @@ use super::rate_limit::ByteAccounts;
 use super::rate_limit::RETRY_AFTER;
 use super::refusal::denies_access;
 use super::request_queue::RequestTurn;
+use super::revocation_check::RevocationCheck;
 use crate::base::Identity;
 use crate::base::Lineage;
 use crate::ops::ClaimedCaller;
@@ -117,6 +118,11 @@ impl<'r> Admitted<'r> {
     /// Returns the credentials that were verified.
     pub(crate) const fn caller(&self) -> &ClaimedCaller {
         &self.sender.caller
+    }
+
+    /// Returns the check of the credentials for the end of the body. It must be called before the body is read.
+    pub(crate) fn revocation_check(&self) -> RevocationCheck {
+        RevocationCheck::new(&self.gateway.service, self.sender.verified(), timer::now())
     }
 
     /// Returns address and TLS state of the client.

@@ -9,6 +9,7 @@
 //! - A request over the limit of its address causes no read of the database, and its body is not read.
 //! - An entrance gets the context for `ops` and `iam` only from [`Admitted`], which applies the limit by key.
 //!   `tests/tidy/gateway.rs` checks that no entrance builds a context, or verifies a signature, by itself.
+//! - A request that has waited in the queue, or for its body, is refused if its credentials were revoked meanwhile.
 //! - [`RequestLog`] writes the log line, the access log, the trace and the metrics when it is dropped, so cancelled
 //!   requests have them too.
 //!
@@ -30,8 +31,10 @@ mod refusal;
 pub mod request;
 pub mod request_log;
 mod request_queue;
+pub(crate) mod revocation_check;
 pub mod signed_host;
 
+use std::future::poll_fn;
 use std::sync::Arc;
 
 use opentelemetry_sdk::trace::SdkTracer;
@@ -58,6 +61,7 @@ use rate_limit::RateLimiter;
 use request::Request;
 use request_log::RequestLog;
 use request_log::RequestSummary;
+use revocation_check::RevocationCheck;
 
 pub(crate) use admitted::Admitted;
 pub use client_info::ClientInfo;
@@ -229,7 +233,10 @@ impl Gateway {
                 None => {
                     let holder = budget_holder(&sender.identity, arrival.client.address);
                     let _waiting = self.metrics.load.requests.enter();
-                    Box::pin(self.queue.enter(holder)).await?
+                    let mut check = RevocationCheck::new(&self.service, sender.verified(), timer::now());
+                    let turn = Box::pin(self.queue.enter(holder)).await?;
+                    poll_fn(|cx| check.poll(cx)).await?;
+                    turn
                 }
             });
         }

@@ -22,6 +22,7 @@ use crate::auth::Secret;
 use crate::auth::UnverifiedCredentials;
 use crate::base::Identity;
 use crate::base::SignatureInfo;
+use crate::iam::VerifiedCaller;
 use crate::iam::share_link::ShareLinkInfo;
 use crate::iam::share_link::link_ended;
 use crate::ops::ClaimedCaller;
@@ -55,6 +56,13 @@ pub struct VerifiedSender {
     pub(super) signed: Option<SignatureInfo>,
     /// File or folder that depends on the credentials: that of a share link, or of a path in a drive.
     pub(super) visit: Option<Box<Target>>,
+}
+
+impl VerifiedSender {
+    /// Returns the credentials, unless the sender is anonymous.
+    pub(super) fn verified(&self) -> Option<VerifiedCaller> {
+        self.caller.verified(&self.identity)
+    }
 }
 
 /// Credentials are ignored, and the sender is anonymous.

@@ -23,6 +23,7 @@ use super::load_caller::LoadedCaller;
 use super::login;
 use super::password_policy;
 use super::people::app_passwords;
+use super::verified_caller::PersonSecret;
 use crate::auth::CredentialProvider as _;
 use crate::auth::Secret;
 use crate::auth::UnverifiedCredentials;
@@ -154,7 +155,14 @@ impl IamService {
         user.ends = earliest(user.ends, Some(now.plus(RELOAD)));
         // Limits and logs tell callers apart by this field.
         user.caller.access_key = user.caller.user_id();
-        let caller = Arc::new(user.cached(Secret::new(String::new()), None, None));
+        let sent = match &password {
+            Some(password) => PersonSecret::Password(password.fingerprint),
+            None => PersonSecret::AppPassword(id::of_secret(secret.expose())),
+        };
+        let caller = Arc::new(CachedCaller {
+            person: Some(sent),
+            ..user.cached(Secret::new(String::new()), None, None)
+        });
         self.people
             .0
             .insert(entry, Arc::new(KnownPerson { dependencies, password, caller: Arc::clone(&caller) }));

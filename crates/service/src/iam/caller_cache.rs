@@ -14,6 +14,8 @@ use quick_cache::sync::Cache;
 use super::Error;
 use super::IamService;
 use super::RootCredentials;
+use super::verified_caller::PersonSecret;
+use super::verified_caller::VerifiedCaller;
 use crate::auth::CredentialError;
 use crate::auth::CredentialProvider;
 use crate::auth::ResolvedCredentials;
@@ -58,6 +60,8 @@ pub(super) struct CachedCaller {
     pub(super) policy_bytes: u64,
     /// Time of the last record of its use, in milliseconds since 1970.
     pub(super) use_recorded_at: AtomicU64,
+    /// The secret of a person without an access key.
+    pub(super) person: Option<PersonSecret>,
 }
 
 impl CachedCaller {
@@ -73,6 +77,7 @@ impl CachedCaller {
             ends: None,
             policy_bytes: 0,
             use_recorded_at: AtomicU64::new(0),
+            person: None,
         }
     }
 
@@ -143,6 +148,17 @@ impl ClaimedCaller {
     /// Returns a person who has sent a password instead of an access key.
     pub(super) const fn of_person(caller: Arc<CachedCaller>) -> Self {
         Self { access_key: String::new(), caller: Ok(caller) }
+    }
+
+    /// Returns a caller that was loaded for this access key.
+    pub(super) fn of_key(access_key: &str, caller: &Arc<CachedCaller>) -> Self {
+        Self { access_key: access_key.to_owned(), caller: Ok(Arc::clone(caller)) }
+    }
+
+    /// Returns the credentials for a later check. `identity` is the result of the signature check: anonymous callers have none.
+    #[doc(hidden)]
+    pub fn verified(&self, identity: &Identity) -> Option<VerifiedCaller> {
+        identity.caller().and(self.caller.as_ref().ok()).map(|caller| VerifiedCaller(Arc::clone(caller)))
     }
 
     /// Returns the secret key that signs the requests of the caller.

@@ -87,6 +87,7 @@ impl LoadedCaller {
             ends: self.ends,
             policy_bytes: self.policy_bytes + token.map_or(0, str::len) as u64,
             use_recorded_at: AtomicU64::new(0),
+            person: None,
         }
     }
 

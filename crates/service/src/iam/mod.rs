@@ -77,6 +77,7 @@ mod task_origin;
 mod transaction;
 mod upgrade;
 pub mod user;
+mod verified_caller;
 pub mod web_identity;
 
 use std::net::IpAddr;
@@ -113,6 +114,7 @@ pub use provider_keys::DocumentFetcher;
 pub use provider_keys::FetchFuture;
 pub use request_context::RequestContext;
 pub use request_context::budget_holder;
+pub use verified_caller::VerifiedCaller;
 
 /// Credentials of the operator: the access key of the main account's root user, and the key that encrypts stored secrets.
 pub struct RootCredentials {

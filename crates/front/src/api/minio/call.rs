@@ -67,6 +67,7 @@ pub async fn serve(
     }
     let (admitted, (payload, secret)) =
         pipeline.gateway.admit(entrance, request, None, RequiredSignature, log).await?;
+    body.sent_by(&admitted);
     let answered = admitted.call(path, async |service, context| {
         let _document = admitted.reserve_document(BODY_BYTES_MAX).await?;
         let body = body.text_document(request, payload, BODY_BYTES_MAX).await?;

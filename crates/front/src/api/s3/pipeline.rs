@@ -336,6 +336,9 @@ impl FrontEnd for Pipeline {
             Operation::Preflight => Box::pin(self.preflight(request, route, log)).await,
             _ => {
                 let (admitted, payload) = self.admit(request, Some(route), log).await?;
+                if !matches!(request.method, "GET" | "HEAD") {
+                    body.sent_by(&admitted);
+                }
                 match request.has(VIA_HEADER) {
                     _ if route.operation == Operation::GetBucketReplication
                         && request.query.has("replication-metrics") =>

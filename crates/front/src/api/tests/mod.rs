@@ -42,6 +42,7 @@ mod revocation_model;
 mod shares;
 mod sharing;
 mod side_effects;
+mod slow_bodies;
 mod statements;
 mod tags;
 mod thumbnails;

@@ -156,6 +156,7 @@ impl FrontEnd for WebDav {
             log,
         );
         let (admitted, at) = admit.await?;
+        body.sent_by(&admitted);
         let answered = admitted.call(request.method, async |service, context| {
             if request.method == "OPTIONS" {
                 return Ok(options());

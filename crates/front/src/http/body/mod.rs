@@ -1,7 +1,7 @@
 //! Request bodies as a [`ByteSource`]: decodes aws-chunked bodies and checks lengths, chunk signatures and
 //! trailers.
 //!
-//! Invariant: a body ends with `None` only if it arrived completely. In all other cases the source returns an
+//! Invariant: a body ends with `None` only if it arrived completely, and its sender is not revoked. In all other cases the source returns an
 //! error, so a short, interrupted or forged body is never committed. The consumer of the body compares the
 //! digests.
 
@@ -23,6 +23,7 @@ use sha2::Digest as _;
 use sha2::Sha256;
 
 use crate::base::Sha256Digest;
+use crate::gateway::revocation_check::RevocationCheck;
 use crate::http::guard::SocketBody;
 use crate::s3::checksum::Checksum;
 use crate::s3::error_code::ErrorCode;
@@ -46,6 +47,7 @@ pub struct DecodedBody {
     received: u64,
     expected_digests: ExpectedDigests,
     ended: bool,
+    revocation_check: RevocationCheck,
 }
 
 enum Framing {
@@ -72,7 +74,16 @@ impl DecodedBody {
                 signed: signed.map(|digest| (Sha256::new(), digest)),
             })),
         };
-        Self { payload, socket: None, framing, length, received: 0, expected_digests, ended: false }
+        Self {
+            payload,
+            socket: None,
+            framing,
+            length,
+            received: 0,
+            expected_digests,
+            ended: false,
+            revocation_check: RevocationCheck::Done,
+        }
     }
 
     /// Reads large pieces of the body from the socket, without a buffer in between.
@@ -168,12 +179,11 @@ impl AwsChunkedDecoder {
 
 impl ByteSource for DecodedBody {
     fn poll_chunk(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Bytes, BodyError>>> {
-        if self.ended {
-            return Poll::Ready(None);
-        }
-        let chunk = ready!(self.poll_framed(cx));
-        if let Ok(Some(bytes)) = &chunk {
-            self.received += bytes.len() as u64;
+        let chunk = if self.ended { Ok(None) } else { ready!(self.poll_framed(cx)) };
+        match &chunk {
+            Ok(Some(bytes)) => self.received += bytes.len() as u64,
+            Ok(None) => return self.revocation_check.poll_end(cx),
+            Err(_) => {}
         }
         Poll::Ready(chunk.transpose())
     }

@@ -7,7 +7,9 @@ use super::document;
 use super::headers;
 use super::headers::BodyHeaders;
 use crate::auth;
+use crate::gateway::Admitted;
 use crate::gateway::request::Request;
+use crate::gateway::revocation_check::RevocationCheck;
 use crate::http::guard::SocketBody;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
@@ -21,12 +23,24 @@ pub struct RequestBody {
     /// Progress of a POST form, which is read by `post_object`: bytes of its file, and whether the form was
     /// read to its end.
     form: Option<(u64, bool)>,
+    revocation_check: RevocationCheck,
 }
 
 impl RequestBody {
     /// Creates the body from the payload of actix.
     pub const fn new(payload: dev::Payload) -> Self {
-        Self { payload: Some(payload), socket: None, body: None, form: None }
+        Self {
+            payload: Some(payload),
+            socket: None,
+            body: None,
+            form: None,
+            revocation_check: RevocationCheck::Done,
+        }
+    }
+
+    /// Lets the end of the body fail if the credentials of the request are revoked until then.
+    pub(crate) fn sent_by(&mut self, admitted: &Admitted<'_>) {
+        self.revocation_check = admitted.revocation_check();
     }
 
     /// Reads large pieces of the body from the socket, without a buffer in between.
@@ -89,7 +103,8 @@ impl RequestBody {
     /// Returns the decoded body that these headers describe.
     #[doc(hidden)]
     pub fn open(&mut self, headers: BodyHeaders) -> Result<&mut DecodedBody, Error> {
-        let body = DecodedBody::new(self.take_raw()?, headers).with_socket(self.socket.take());
+        let mut body = DecodedBody::new(self.take_raw()?, headers).with_socket(self.socket.take());
+        body.revocation_check = std::mem::take(&mut self.revocation_check);
         Ok(self.body.insert(body))
     }
 

@@ -9,6 +9,7 @@ pub mod multipart_form;
 use std::borrow::Cow;
 use std::task::Context;
 use std::task::Poll;
+use std::task::ready;
 
 use actix_web::http::StatusCode;
 use base64::Engine as _;
@@ -33,6 +34,7 @@ use crate::gateway::proof::FormSignature;
 use crate::gateway::request::Request;
 use crate::gateway::request::latin1;
 use crate::gateway::request_log::RequestLog;
+use crate::gateway::revocation_check::RevocationCheck;
 use crate::http::body::headers;
 use crate::http::body::request_body::RequestBody;
 use crate::http::reply::Reply;
@@ -112,8 +114,15 @@ pub async fn upload(
     let length = request.text("content-length")?;
     let header = request.text("content-range")?.filter(|range| range.rsplit('/').next() != length);
     let range = form.get("content-range").or(header).map(str::to_owned);
-    let mut body =
-        Upload { file, range, form: authenticated, received: 0, expected_digests: expected_digests(&form)? };
+    let mut body = Upload {
+        file,
+        range,
+        form: authenticated,
+        received: 0,
+        expected_digests: expected_digests(&form)?,
+        revocation_check: admitted.revocation_check(),
+        has_ended: false,
+    };
     let output = put::run(&call, input, &mut body).await;
     request_body.set_form_progress(body.received, body.file.has_ended());
     match output {
@@ -259,6 +268,8 @@ struct Upload {
     form: AuthenticatedForm,
     received: u64,
     expected_digests: ExpectedDigests,
+    revocation_check: RevocationCheck,
+    has_ended: bool,
 }
 
 impl Upload {
@@ -284,14 +295,18 @@ impl Upload {
 
 impl ByteSource for Upload {
     fn poll_chunk(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Bytes, BodyError>>> {
-        self.file.poll_chunk(cx).map(|chunk| match chunk {
+        let chunk = if self.has_ended { None } else { ready!(self.file.poll_chunk(cx)) };
+        Poll::Ready(match chunk {
             Some(Ok(bytes)) => {
                 self.received += bytes.len() as u64;
                 let too_long = self.form.length_max().is_some_and(|max| self.received > max);
                 Some(if too_long { self.check_length().map(|()| bytes) } else { Ok(bytes) })
             }
             Some(Err(error)) => Some(Err(error)),
-            None => self.check_end().err().map(Err),
+            None => {
+                self.has_ended = true;
+                ready!(self.revocation_check.poll_end(cx)).or_else(|| self.check_end().err().map(Err))
+            }
         })
     }
 
