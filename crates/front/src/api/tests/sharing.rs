@@ -266,6 +266,34 @@ async fn a_visitor_can_upload_new_files_and_nothing_else() {
 }
 
 #[actix_rt::test]
+async fn the_upload_of_a_visitor_belongs_to_its_link() {
+    let server = server_with_files().await;
+    let (link, other) =
+        (server.share(&root(), folder("upload")).await, server.share(&root(), folder("upload")).await);
+    let callers = [visitor(&server.visit(&link).await.1), visitor(&server.visit(&other).await.1), root()];
+    let mut uploads = Vec::new();
+    for caller in &callers {
+        let begun = server.on_console(Some(caller), "POST", "/bkt/photos/new?uploads", &[], b"").await;
+        uploads.push(format!("/bkt/photos/new?uploadId={}", begun.element("UploadId")));
+    }
+    let statuses = async |caller: &Caller, method: &str, query: &str| {
+        let mut statuses = Vec::new();
+        for upload in &uploads {
+            statuses.push(
+                server.on_console(Some(caller), method, &format!("{upload}{query}"), &[], b"").await.status,
+            );
+        }
+        statuses
+    };
+    assert_eq!(statuses(&callers[0], "PUT", "&partNumber=1").await, [200, 404, 404]);
+    assert_eq!(statuses(&callers[0], "GET", "").await, [200, 404, 404]);
+    let name = format!("share-links/{}", link["id"].as_str().unwrap());
+    assert_eq!(server.api(Some(&root()), "DELETE", &name, &Value::Null).await.0, 200);
+    assert_eq!(statuses(&root(), "GET", "").await, [404, 200, 200]);
+    assert_eq!(statuses(&callers[1], "DELETE", "").await, [404, 204, 404]);
+}
+
+#[actix_rt::test]
 async fn a_link_has_the_permissions_that_its_owner_has_now() {
     let server = server_with_files().await;
     let alice = server.user("alice", "s3:GetObject s3:ListBucket").await;

@@ -12,6 +12,7 @@
 mod binding;
 mod password;
 mod policy;
+mod uploads;
 mod visitor;
 
 use crate::base::Lineage;
@@ -45,6 +46,7 @@ use crate::store::records::User;
 pub(super) use password::PasswordChecks;
 pub(super) use policy::literal;
 pub(super) use policy::visitor_policy;
+pub(crate) use uploads::link_header;
 pub use visitor::VISITOR_KEY;
 pub(crate) use visitor::counted_at;
 pub use visitor::is_visitor;
@@ -308,7 +310,8 @@ pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
     info.link.rows(id).into_iter().for_each(|row| transaction.delete(row));
     call.service.store.identities().commit(transaction).await?;
     call.context.entry(call.action, &info.link.arn(id)).changed();
-    call.service.unbind_link(id, &info.link).await
+    call.service.unbind_link(id, &info.link).await?;
+    call.service.abort_uploads_of(id, &info.link).await
 }
 
 /// Deletes the links of a user that is being deleted.

@@ -7,13 +7,12 @@ use super::UploadRef;
 
 /// Aborts an upload and deletes its parts. If the request is repeated, the result is the same.
 pub async fn run(call: &OperationContext<'_>, target: &UploadRef) -> Result<(), Error> {
-    let (bucket, uploads) = (call.bucket(&target.bucket).await?.record.id, call.store().uploads());
-    let missing = || Error::no_such_upload(&target.upload_id);
-    let id = target.upload_id.parse().map_err(|_| missing())?;
+    let (bucket, id) = call.named_upload(target).await?;
+    let (bucket, uploads) = (bucket.record.id, call.store().uploads());
     match uploads.abort(bucket, &target.key, &id).await?
         || uploads.was_aborted(bucket, &target.key, &id).await?
     {
         true => Ok(()),
-        false => Err(missing()),
+        false => Err(Error::no_such_upload(&target.upload_id)),
     }
 }

@@ -80,9 +80,7 @@ pub struct Output {
 /// Creates an object from the parts. If the request is repeated, the result is the same.
 pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, Error> {
     let target = &input.target;
-    let bucket = call.bucket(&target.bucket).await?;
-    let missing = || Error::no_such_upload(&target.upload_id);
-    let id: UploadId = target.upload_id.parse().map_err(|_| missing())?;
+    let (bucket, id) = call.named_upload(target).await?;
     if input.parts.is_empty() {
         call.open_upload(target).await?;
         return Err(Error::with(ErrorCode::InvalidRequest, "You must specify at least one part"));
@@ -116,7 +114,7 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     let (done, is_repeated) = match result? {
         CompleteOutcome::Done(done) => (done, false),
         CompleteOutcome::Already(done) => (done, true),
-        CompleteOutcome::NoSuchUpload => return Err(missing()),
+        CompleteOutcome::NoSuchUpload => return Err(Error::no_such_upload(&target.upload_id)),
     };
     // The object that another server copies has the ETag of its original.
     if is_repeated && call.original.is_none() {

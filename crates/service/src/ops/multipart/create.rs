@@ -3,6 +3,7 @@
 use twox_hash::XxHash3_128;
 
 use crate::base::UploadId;
+use crate::iam::share_link::link_header;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::authorization::upload_headers::creation_headers;
@@ -84,7 +85,8 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
         encryption: new.encryption,
         restoration: None,
     };
-    let headers = creation_headers(call.context.request, &upload)?;
+    let mut headers = creation_headers(call.context.request, &upload)?;
+    headers.extend(link_header(call.authorized.caller()).cloned());
     let detailed = DetailedUpload { upload, predecessor: Some(predecessor), headers };
     call.store().uploads().create_detailed(&bucket, &detailed).await?;
     let upload = detailed.upload;

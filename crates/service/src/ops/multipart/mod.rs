@@ -14,6 +14,7 @@ use std::sync::Arc;
 
 use crate::base::Caller;
 use crate::base::UploadId;
+use crate::iam::share_link::link_header;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::policy::ANONYMOUS_CANONICAL_ID;
@@ -46,12 +47,27 @@ struct OpenUpload {
 }
 
 impl OperationContext<'_> {
-    /// Returns an upload in progress, `NoSuchBucket` or `NoSuchUpload`. An invalid upload id is
-    /// `NoSuchUpload` too.
-    async fn open_upload(&self, target: &UploadRef) -> Result<OpenUpload, Error> {
+    /// Returns the bucket and the id of an upload, which need not exist. An invalid id is `NoSuchUpload`. So is, for the visitor
+    /// of a share link, an upload that was not begun through this link.
+    async fn named_upload(&self, target: &UploadRef) -> Result<(Arc<Bucket>, UploadId), Error> {
         let bucket = self.bucket(&target.bucket).await?;
         let missing = || Error::no_such_upload(&target.upload_id);
         let id: UploadId = target.upload_id.parse().map_err(|_| missing())?;
+        if let Some(link) = link_header(self.authorized.caller()) {
+            let headers =
+                Box::pin(self.store().uploads().creation_headers(bucket.record.id, &target.key, &id)).await?;
+            // An upload that was open during the upgrade has no headers.
+            if headers.is_some_and(|headers| !headers.contains(link)) {
+                return Err(missing());
+            }
+        }
+        Ok((bucket, id))
+    }
+
+    /// Returns an upload in progress, `NoSuchBucket` or `NoSuchUpload`.
+    async fn open_upload(&self, target: &UploadRef) -> Result<OpenUpload, Error> {
+        let (bucket, id) = self.named_upload(target).await?;
+        let missing = || Error::no_such_upload(&target.upload_id);
         let upload =
             self.store().uploads().get(bucket.record.id, &target.key, &id).await?.ok_or_else(missing)?;
         Ok(OpenUpload { bucket, id, upload: upload.record })
