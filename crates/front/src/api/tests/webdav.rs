@@ -110,6 +110,15 @@ async fn sync_clients_get_the_size_of_each_folder() {
 }
 
 #[actix_rt::test]
+async fn a_name_that_xml_cannot_contain_is_refused_and_hidden() {
+    let (server, ada) = (Server::new(), format!("ada:{PASSWORD}"));
+    server.registered("ada", 1000).await.put(&["odd\u{fffe}", "plain"]).await;
+    assert_eq!(server.on_drive(request("PUT", "/dav/new%EF%BF%BF").set_payload("x"), &ada).await.status, 400);
+    let listing = server.on_drive(request("PROPFIND", "/dav/").append_header(("depth", "1")), &ada).await;
+    assert!(listing.text().contains("plain") && !listing.text().contains("odd"), "{}", listing.text());
+}
+
+#[actix_rt::test]
 async fn an_app_that_removes_its_account_ends_only_its_own_password() {
     let server = Server::new();
     let (ada, mut apps) = (server.registered("ada", 1000).await, Vec::new());

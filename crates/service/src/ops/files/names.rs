@@ -41,9 +41,11 @@ pub(super) fn numbered(name: &str, number: usize) -> String {
     format!("{stem} ({number}){extension}")
 }
 
-/// Returns whether a person can give a file or folder this name.
+/// Returns whether a person can give a file or folder this name. XML cannot contain U+FFFE or U+FFFF, and a sync client deletes its
+/// copy of a file whose name it cannot read.
 pub(super) fn is_valid(name: &str) -> bool {
-    !matches!(name.trim(), "" | "." | "..") && !name.contains(|char: char| char == '/' || char.is_control())
+    let is_forbidden = |char: char| matches!(char, '/' | '\u{fffe}' | '\u{ffff}') || char.is_control();
+    !matches!(name.trim(), "" | "." | "..") && !name.contains(is_forbidden)
 }
 
 #[cfg(test)]

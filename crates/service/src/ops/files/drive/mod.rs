@@ -58,7 +58,7 @@ impl DrivePath {
         match names.iter().all(|name| names::is_valid(name)) {
             true => Ok(Self { names, is_sync }),
             false => Err(super::invalid(
-                "A name is not blank, `.` or `..`, and has no slash and no control character.",
+                "A name is not blank, `.` or `..`, and has no slash, control character, U+FFFE or U+FFFF.",
             )),
         }
     }
