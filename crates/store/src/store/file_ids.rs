@@ -1,6 +1,6 @@
 //! Ids by which sync clients know files and folders.
 //!
-//! An id is a digest of the key. A folder keeps its id when it moves, so that clients move their copy with the changes that they have not
+//! An id is a digest of the key. A folder keeps its id when it moves, also to another home or team folder, so that clients move their copy with the changes that they have not
 //! sent yet. These changes may be private, so no other folder may get that id:
 //!
 //! - A move writes a row for the old key, whose revision is part of the id of the next folder there.
@@ -13,6 +13,7 @@ use sha2::Sha256;
 use super::Error;
 use super::folder_marks::FolderEpoch;
 use super::folder_marks::Folders;
+use super::folder_marks::has_marks;
 use crate::base::BucketId;
 use crate::meta::keys::files;
 use crate::meta::records::Bucket;
@@ -63,17 +64,25 @@ impl Folders<'_> {
         Ok(digest(&[&file_id(bucket, key), &epoch.of_ids, &moved.map_or(0, |row| row.revision).to_string()]))
     }
 
-    /// Writes the id of a folder into its marker, which is about to move. The commit must write the row [`files::folder_moved`].
+    /// Writes the id of a folder into the metadata of the marker at its new place. The move must write the row [`files::folder_moved`].
+    /// Returns `false` if one of the two buckets has no lasting ids.
     pub(super) async fn keep_folder_id(
         self,
-        bucket: &Bucket,
-        (from, to): (&str, &str),
-        marker: &mut Object,
-    ) -> Result<(), Error> {
-        let Some(epoch) = self.folder_epoch(&bucket.name).await? else { return Ok(()) };
-        let id = self.folder_id((bucket.id, Some(&epoch)), from, Some(marker)).await?;
-        marker.body.user_metadata.retain(|(name, _)| name != FOLDER_ID);
-        marker.body.user_metadata.push((FOLDER_ID.to_owned(), bound_id(&id, bucket.id, to, &epoch)));
-        Ok(())
+        [(source, from), (target, to)]: [(&Bucket, &str); 2],
+        marker: &Object,
+        metadata: &mut Vec<(String, String)>,
+    ) -> Result<bool, Error> {
+        if !has_marks(source) || !has_marks(target) {
+            return Ok(false);
+        }
+        let (Some(old), Some(new)) =
+            (self.folder_epoch(&source.name).await?, self.folder_epoch(&target.name).await?)
+        else {
+            return Ok(false);
+        };
+        let id = self.folder_id((source.id, Some(&old)), from, Some(marker)).await?;
+        metadata.retain(|(name, _)| name != FOLDER_ID);
+        metadata.push((FOLDER_ID.to_owned(), bound_id(&id, target.id, to, &new)));
+        Ok(true)
     }
 }

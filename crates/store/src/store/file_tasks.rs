@@ -22,6 +22,7 @@ use crate::meta::Stored;
 use crate::meta::keys;
 use crate::meta::keys::files;
 use crate::meta::records;
+use crate::meta::records::Empty;
 use crate::meta::records::FileTask;
 use crate::meta::records::FileTaskItem;
 use crate::meta::records::FileTaskKind;
@@ -339,10 +340,10 @@ impl TaskStep<'_> {
             _ if object.record.body.archived.is_some() => Err(UpdateError::Refused(())),
             FileTaskKind::Move if self.is_rename() => self.rename(item, (&from, &to()?), object).await,
             FileTaskKind::Move => {
-                self.copy(item, &to()?, object).await?;
+                self.copy(item, (&from, &to()?), object).await?;
                 self.delete(&from, object).await
             }
-            FileTaskKind::Copy => self.copy(item, &to()?, object).await,
+            FileTaskKind::Copy => self.copy(item, (&from, &to()?), object).await,
         }
     }
 
@@ -369,7 +370,7 @@ impl TaskStep<'_> {
     async fn copy(
         &self,
         item: &FileTaskItem,
-        to: &ObjectKey,
+        (from, to): (&ObjectKey, &ObjectKey),
         source: &Object,
     ) -> Result<(), UpdateError<()>> {
         let records::Object { head, body } = &source.record;
@@ -387,6 +388,10 @@ impl TaskStep<'_> {
         if new.user_metadata.iter().all(|(name, _)| name != FILE_DATE) {
             new.user_metadata.push((FILE_DATE.to_owned(), head.modified.as_secs().to_string()));
         }
+        let places = [(&self.source.record, from.as_str()), (&self.target.record, to.as_str())];
+        let takes_id = self.task.kind == FileTaskKind::Move
+            && is_folder(from.as_str())
+            && self.store.folders().keep_folder_id(places, &source.record, &mut new.user_metadata).await?;
         // The refusal says whether an earlier attempt has made the copy.
         let check = |current: Option<&ObjectHead>| match current {
             Some(copy) if copy.etag == head.etag && copy.modified >= self.task.started => Err(true),
@@ -394,6 +399,10 @@ impl TaskStep<'_> {
             _ => Ok(()),
         };
         match self.objects().copy_object(source, &self.target, to, new, check).await {
+            // The next folder at the old key must get another id, so this comes before the deletion.
+            Ok(CopyOutcome::Done(_)) | Err(UpdateError::Refused(true)) if takes_id => {
+                Ok(self.store.put_row(files::folder_moved(self.task.source.1, from.as_str()), &Empty).await?)
+            }
             Ok(CopyOutcome::Done(_)) | Err(UpdateError::Refused(true)) => Ok(()),
             Err(UpdateError::Store(error)) => Err(error.into()),
             _ => Err(UpdateError::Refused(())),

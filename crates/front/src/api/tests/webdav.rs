@@ -119,6 +119,31 @@ async fn a_name_that_xml_cannot_contain_is_refused_and_hidden() {
 }
 
 #[actix_rt::test]
+async fn a_folder_takes_its_id_to_another_home_and_no_other_folder_gets_it() {
+    let server = Server::new();
+    let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    ada.put(&["work/file"]).await;
+    bob.put(&["common/file"]).await;
+    bob.call("PUT", "shares", json!({ "key": "common/", "name": "ada", "access": "change" })).await;
+    let id_of = async |path: &str| {
+        let question =
+            r#"<propfind xmlns="DAV:"><prop><id xmlns="http://owncloud.org/ns"/></prop></propfind>"#;
+        let find =
+            request("PROPFIND", &format!("/remote.php/dav/files/ada/{path}")).append_header(("depth", "0"));
+        let reply = server.on_drive(find.set_payload(question), &format!("ada:{PASSWORD}")).await;
+        assert_eq!(reply.status, 207, "{path}");
+        reply.text().split("id>").nth(1).unwrap().to_owned()
+    };
+    let (id, to) = (id_of("work/").await, json!({ "bucket": bob.home, "folder": "common/" }));
+    ada.call("POST", "copy", json!({ "keys": ["work/"], "to": to, "name": "copy" })).await;
+    ada.call("POST", "move", json!({ "keys": ["work/"], "to": to })).await;
+    ada.put(&["work/new"]).await;
+    assert_eq!(id_of("Shared%20with%20me/common/work/").await, id);
+    assert_ne!(id_of("Shared%20with%20me/common/copy/").await, id);
+    assert_ne!(id_of("work/").await, id);
+}
+
+#[actix_rt::test]
 async fn an_app_that_removes_its_account_ends_only_its_own_password() {
     let server = Server::new();
     let (ada, mut apps) = (server.registered("ada", 1000).await, Vec::new());

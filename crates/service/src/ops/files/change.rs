@@ -305,7 +305,7 @@ impl FileLayer<'_> {
             };
             self.require(source, access).await?;
             self.check_arrived([source, target], &item.from).await?;
-            if task.kind == FileTaskKind::Move && source.id() == target.id() {
+            if task.kind == FileTaskKind::Move && target.files.is_net_disk {
                 // The marker carries the id of the folder.
                 self.keep_folder(source, &item.from).await?;
             }

@@ -71,7 +71,11 @@ impl<'a> ObjectIndex<'a> {
         let keys = (from.as_str(), to.as_str());
         let keeps_id = keeps_shares && is_folder(keys.0) && folder_marks::has_marks(&bucket.record);
         if keeps_id {
-            Box::pin(self.store.folders().keep_folder_id(&bucket.record, keys, &mut pending.object)).await?;
+            let (places, metadata) = (
+                [(&bucket.record, keys.0), (&bucket.record, keys.1)],
+                &mut pending.object.body.user_metadata,
+            );
+            Box::pin(self.store.folders().keep_folder_id(places, &source.record, metadata)).await?;
         }
         // The marker of a folder moves without its files.
         let heir = (keeps_shares && !is_folder(keys.0) && !is_folder(keys.1)).then_some(keys.1);
