@@ -21,6 +21,8 @@ use crate::store::Error;
 use crate::store::Store;
 use crate::store::UpdateError;
 use crate::store::objects::versioned_key::VersionedKey;
+use crate::store::trash::key_history::SAVE_TIME;
+use crate::store::trash::key_history::is_temporary;
 
 /// Links and shares that one file or folder can have.
 pub const BINDINGS_MAX: usize = 2000;
@@ -197,6 +199,37 @@ impl SharedPaths<'_> {
         }
         // Its future would enlarge that of every request.
         Box::pin(self.rebind(transaction, (from.bucket, from.key.as_str()), to)).await
+    }
+
+    /// Gives a new object the links and shares that its key has just lost to the backup file `KEY~`. Some programs never delete
+    /// that file. `from` is the earlier key of the new object, if it arrives by a rename.
+    pub(in crate::store) async fn return_from_backup(
+        self,
+        transaction: &mut Transaction,
+        (bucket, key): (BucketId, &str),
+        from: Option<&str>,
+    ) -> Result<(), Error> {
+        let backup = format!("{key}~");
+        if is_folder(key)
+            || is_temporary(key)
+            || from.is_some_and(|from| from == backup || !is_temporary(from))
+        {
+            return Ok(());
+        }
+        let path = self.get(bucket, &backup).await?;
+        let is_of_save =
+            |last: &GrantMove| last.from == key && self.store.now().distance(last.at) <= SAVE_TIME;
+        let returning = path.moves.iter().filter(|last| is_of_save(last)).count();
+        if returning == 0 || returning < path.links.len() + path.shares.len() {
+            return Ok(());
+        }
+        // One transaction can change the list of a key only once, and the rename brings that of the temporary file.
+        if let Some(from) = from
+            && self.get(bucket, from).await? != SharedPath::default()
+        {
+            return Ok(());
+        }
+        self.rebind(transaction, (bucket, &backup), Some(GrantHeir::Saved(key))).await
     }
 
     /// Ends the links and shares of a whole bucket in the transaction that deletes it. Shares name their bucket, so they would apply

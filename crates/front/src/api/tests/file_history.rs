@@ -187,6 +187,27 @@ async fn a_save_by_rename_keeps_link_and_share_but_a_new_file_gets_neither() {
 }
 
 #[actix_rt::test]
+async fn a_program_that_keeps_its_backup_file_keeps_the_share() {
+    let server = Server::new();
+    let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    ada.save("notes", 1).await;
+    ada.call("PUT", "shares", json!({ "key": "notes", "name": "bob", "access": "read" })).await;
+    for (size, name) in [(2, "notes"), (3, ".goutputstream-A"), (4, "notes")] {
+        ada.rename_over("notes", "notes~").await;
+        ada.save(name, size).await;
+        if name != "notes" {
+            ada.rename_over(name, "notes").await;
+        }
+        assert_eq!(bob.s3("GET", (&ada.home, "notes"), "").await, (200, "x".repeat(size as usize)));
+        assert_eq!(bob.s3("GET", (&ada.home, "notes~"), "").await.0, 403);
+    }
+    ada.save("private", 5).await;
+    ada.rename_over("notes", "notes~").await;
+    ada.rename_over("private", "notes").await;
+    assert_eq!(bob.s3("GET", (&ada.home, "notes"), "").await.0, 403);
+}
+
+#[actix_rt::test]
 async fn a_share_never_opens_a_file_that_it_was_not_made_for() {
     let server = Server::new();
     let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);

@@ -111,6 +111,13 @@ impl VersionTransition<'_> {
         !self.old_rows().any(is_current) && self.added.iter().any(|added| is_current(&added.row))
     }
 
+    /// Returns the earlier key of an object that arrives by a rename.
+    fn renamed_from(&self) -> Option<&str> {
+        self.added.iter().find_map(|added| {
+            if let Provenance::Renamed(from) = added.provenance { Some(from) } else { None }
+        })
+    }
+
     fn removal_of(added: &[AddedVersion<'_>], old: &records::Object, cause: Cause<'_>) -> Removal {
         let is_followed = matches!(cause, Cause::Copy(rules) if rules.keep_at_least.is_none());
         let identity = |records::Object { head, .. }: &records::Object| (head.modified, head.etag, head.size);
@@ -225,9 +232,15 @@ impl<'a> KeyChange<'a> {
     async fn change_key(&mut self, transition: &VersionTransition<'_>) -> Result<bool, Error> {
         let (store, key) = (self.store, self.key);
         folder_marks::touch(self.rows(), key);
-        // The futures of the two rules for homes would enlarge that of every request.
+        // The futures of the rules for homes would enlarge that of every request.
         if self.attempt.is_client_write && transition.gains_object() {
             Box::pin(self.require_place_in_tree()).await?;
+        }
+        let from = transition.renamed_from();
+        if (self.attempt.is_client_write || from.is_some()) && transition.gains_object() && self.keeps_files()
+        {
+            Box::pin(store.sharing().return_from_backup(self.rows(), (key.bucket, key.key.as_str()), from))
+                .await?;
         }
         let (loses_object, mut saved) = (transition.loses_object(), None);
         if loses_object {

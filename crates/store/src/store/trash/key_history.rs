@@ -17,7 +17,7 @@ use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 
 /// Longest time between two steps of a save through temporary files. It includes the upload of the new content.
-pub(super) const SAVE_TIME: Duration = Duration::from_secs(5 * 60);
+pub(in crate::store) const SAVE_TIME: Duration = Duration::from_secs(5 * 60);
 
 /// The number of a file among those of one key.
 type FileNumber = usize;
