@@ -248,6 +248,33 @@ async fn a_share_never_opens_a_file_that_it_was_not_made_for() {
 }
 
 #[actix_rt::test]
+async fn a_private_file_does_not_return_to_a_shared_folder_with_its_old_name() {
+    for is_renamed in [false, true] {
+        let server = Server::new();
+        let (ada, _) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+        let share = async |key: &str| {
+            ada.call("PUT", "shares", json!({ "key": key, "name": "bob", "access": "read" })).await
+        };
+        let restore = async |key: &str| ada.try_call("POST", "restore", json!({ "keys": [key] })).await.0;
+        ada.put(&["work/secret", "public/notes"]).await;
+        share("public/").await;
+        ada.remove("work/secret").await;
+        ada.remove("public/notes").await;
+        assert_eq!(restore("public/notes").await, 200);
+        moment(&server).await;
+        if is_renamed {
+            assert_eq!(ada.rename("public/", "work").await.0, 200);
+        } else {
+            ada.put(&["work/new"]).await;
+            share("work/").await;
+        }
+        assert_eq!((restore("work/secret").await, restore("work/").await), (400, 400));
+        assert_eq!(ada.rename("work/", "shared").await.0, 200);
+        assert_eq!(restore("work/secret").await, 200);
+    }
+}
+
+#[actix_rt::test]
 async fn a_purge_reaches_every_key_that_a_file_has_had() {
     let server = Server::new();
     let ada = server.registered("ada", 1 << 20).await;

@@ -168,6 +168,9 @@ impl FileLayer<'_> {
             task.since = parse_iso(since).ok_or_else(|| invalid("The date cannot be read."))?;
         }
         self.check_task(&mut task, &source, &target).await?;
+        if kind == FileTaskKind::Restore {
+            self.refuse_other_shared_folder(&task).await?;
+        }
         if change.since.is_some() && kind == FileTaskKind::Restore {
             self.store().file_tasks().report_taken_keys(&mut task).await?;
         }

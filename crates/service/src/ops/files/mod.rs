@@ -12,6 +12,7 @@ pub mod list;
 pub mod names;
 mod net_disk;
 pub(crate) mod places;
+mod restore_guard;
 pub mod search;
 pub(crate) mod shares;
 mod task_sender;

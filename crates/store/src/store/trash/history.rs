@@ -148,7 +148,7 @@ impl Trash<'_> {
     }
 
     /// Returns whether a key has had another file or folder after a time: by a rename, or by a deletion.
-    pub(crate) async fn has_changed_hands(
+    pub async fn has_changed_hands(
         self,
         bucket: BucketId,
         key: &str,

@@ -1,0 +1,55 @@
+//! Keeps a restore from publishing a file. A deleted file returns to its old key, where a shared folder may have taken the place of
+//! its own.
+
+use super::FileLayer;
+use super::object_key;
+use crate::base::Timestamp;
+use crate::meta::keys::trash::TrashKey;
+use crate::ops::Error;
+use crate::s3::error_code::ErrorCode;
+use crate::store::records::FileTask;
+use crate::store::sharing::is_folder;
+
+impl FileLayer<'_> {
+    /// Refuses a restore that would put a file into a folder with links or shares, unless the file was deleted from that very folder.
+    pub(super) async fn refuse_other_shared_folder(&self, task: &FileTask) -> Result<(), Error> {
+        let (store, bucket) = (self.store(), task.source.1);
+        let shared = store.sharing().keys(bucket, "").await?;
+        for folder in shared.iter().filter(|key| !key.is_empty() && is_folder(key)) {
+            let Some(deleted) = self.first_deletion_in(task, folder).await? else { continue };
+            let marker = store.objects().get(bucket, &object_key(folder)?).await?;
+            if marker.is_some_and(|marker| marker.record.head.modified > deleted)
+                || store.trash().has_changed_hands(bucket, folder, deleted).await?
+            {
+                let message = format!(
+                    "The shared folder {folder:?} has got its name after the deletion, and others would see what returns to it. \
+                     Rename that folder or end its links and shares, and restore again."
+                );
+                return Err(Error::with(ErrorCode::InvalidRequest, message));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the earliest time at which one of the files of a restore was deleted from a folder.
+    async fn first_deletion_in(&self, task: &FileTask, folder: &str) -> Result<Option<Timestamp>, Error> {
+        let mut first = None;
+        for item in &task.items {
+            let path = match item.from.as_str() {
+                inner if inner.starts_with(folder) => inner,
+                outer if is_folder(outer) && folder.starts_with(outer) => folder,
+                _ => continue,
+            };
+            let mut after = None::<String>;
+            loop {
+                let (files, next) = self.store().file_tasks().files(task, path, after.as_deref()).await?;
+                let times = files.iter().filter_map(|(_, entry)| Some(TrashKey::of_entry(&entry.row)?.id.at));
+                (first, after) = (times.chain(first).min(), next);
+                if after.is_none() {
+                    break;
+                }
+            }
+        }
+        Ok(first)
+    }
+}
