@@ -275,6 +275,47 @@ async fn a_private_file_does_not_return_to_a_shared_folder_with_its_old_name() {
 }
 
 #[actix_rt::test]
+async fn a_home_with_versioning_has_one_history() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    let set = async |status: &str| {
+        let document =
+            format!("<VersioningConfiguration><Status>{status}</Status></VersioningConfiguration>");
+        assert_eq!(
+            server.send("PUT", &format!("/{}?versioning", ada.home), &[], document.as_bytes()).await.status,
+            200
+        );
+    };
+    for (key, size) in [("book", 1), ("book", 2), ("old", 9)] {
+        ada.save(key, size).await;
+    }
+    ada.remove("old").await;
+    set("Enabled").await;
+    ada.save("book", 3).await;
+    ada.save("book", 4).await;
+    assert_eq!(ada.earlier("book").await, [1, 2, 3]);
+    ada.remove("book").await;
+    assert_eq!(ada.bin().await, BTreeMap::from([("book".to_owned(), 4), ("old".to_owned(), 9)]));
+    assert_eq!(
+        ada.try_call("POST", "purge", json!({ "keys": ["book"] })).await.1["code"],
+        "InvalidBucketState"
+    );
+    ada.call("POST", "restore", json!({ "keys": ["book", "old"] })).await;
+    assert_eq!((ada.size_of("book").await, ada.size_of("old").await, ada.bin().await.len()), (4, 9, 0));
+    assert_eq!(ada.earlier("book").await, [1, 2, 3]);
+
+    let versions = ada.call("POST", "versions", json!({ "key": "book" })).await;
+    ada.call("POST", "restore-version", json!({ "key": "book", "id": versions["versions"][0]["id"] })).await;
+    assert_eq!(ada.size_of("book").await, 3);
+    ada.remove("book").await;
+    set("Suspended").await;
+    ada.save("book", 5).await;
+    let mut earlier = ada.earlier("book").await;
+    earlier.dedup();
+    assert_eq!(earlier, [1, 2, 3, 4]);
+}
+
+#[actix_rt::test]
 async fn a_purge_reaches_every_key_that_a_file_has_had() {
     let server = Server::new();
     let ada = server.registered("ada", 1 << 20).await;

@@ -4,7 +4,6 @@
 use super::FileLayer;
 use super::object_key;
 use crate::base::Timestamp;
-use crate::meta::keys::trash::TrashKey;
 use crate::ops::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::store::records::FileTask;
@@ -42,8 +41,9 @@ impl FileLayer<'_> {
             };
             let mut after = None::<String>;
             loop {
-                let (files, next) = self.store().file_tasks().files(task, path, after.as_deref()).await?;
-                let times = files.iter().filter_map(|(_, entry)| Some(TrashKey::of_entry(&entry.row)?.id.at));
+                let (files, next) =
+                    self.store().trash().deleted(task.source.1, path, after.as_deref()).await?;
+                let times = files.iter().map(|file| file.name.id.at).filter(|at| *at >= task.since);
                 (first, after) = (times.chain(first).min(), next);
                 if after.is_none() {
                     break;

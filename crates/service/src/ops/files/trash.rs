@@ -29,6 +29,7 @@ use crate::store::sharing::is_folder;
 use crate::store::trash::entries::TrashEntry;
 use crate::store::trash::key_history::KeyHistory;
 use crate::store::trash::pages::HistoryCursor;
+use crate::store::trash::versioned::join_pages;
 
 /// Deleted files and folders of a reply.
 const PAGE: usize = 1000;
@@ -142,18 +143,26 @@ impl DeletedFiles {
     }
 }
 
-/// Returns the deleted file that the trash lists for a key. The marker of a folder that exists again is of no use.
-fn listed_file(history: &KeyHistory) -> Option<&TrashEntry> {
-    history.deleted_files().next().filter(|file| !(history.is_taken() && is_folder(&file.name.key)))
+/// Returns the deleted file that the trash lists for a key. The marker of a folder that exists again is of no use. With versioning,
+/// a restore leaves no entry, so only the content shows it.
+fn listed_file(history: &KeyHistory, has_versions: bool) -> Option<&TrashEntry> {
+    let file = history.deleted_files().next()?;
+    let is_back =
+        history.is_taken() && is_folder(&file.name.key) || has_versions && history.has_content_of(file);
+    (!is_back).then_some(file)
+}
+
+/// Returns whether deleted and overwritten files become versions. Lifecycle rules decide how long those stay.
+fn has_versions(bucket: &OpenBucket) -> Result<bool, Error> {
+    Ok(bucket.row.record.versioning().map_err(crate::store::Error::from)? != Versioning::Never)
 }
 
 impl FileLayer<'_> {
-    /// Returns whether the caller can use the trash of a bucket. With versioning, deleted files are versions instead.
+    /// Returns whether the caller can use the trash of a bucket.
     pub(super) async fn has_trash(&self, bucket: &OpenBucket) -> Result<bool, Error> {
         let row = &bucket.row.record;
         let is_on = bucket.files.is_net_disk
-            && self.store().trash().keep_of(row)?.is_some()
-            && row.versioning().map_err(crate::store::Error::from)? == Versioning::Never;
+            && (self.store().trash().keep_of(row)?.is_some() || has_versions(bucket)?);
         if !is_on || !self.allows(bucket, FileAccess::ListAll("")).await? {
             return Ok(false);
         }
@@ -173,8 +182,9 @@ impl FileLayer<'_> {
     /// Returns the files and folders that were deleted last.
     pub async fn deleted(&self, bucket: &str) -> Result<DeletedFiles, Error> {
         let bucket = self.open_trash(bucket).await?;
-        let days =
-            self.store().trash().keep_of(&bucket.row.record)?.unwrap_or_default().as_secs() / (24 * 60 * 60);
+        let has_versions = has_versions(&bucket)?;
+        let keep = if has_versions { None } else { self.store().trash().keep_of(&bucket.row.record)? };
+        let days = keep.unwrap_or_default().as_secs() / (24 * 60 * 60);
         let full = is_trash_full(self.store(), &bucket.row).await?;
         let limit = bucket.row.record.trash_bytes_for_uploads().map_err(crate::store::Error::from)?;
         let (mut deleted, mut after) =
@@ -183,11 +193,18 @@ impl FileLayer<'_> {
         let (mut existing, mut gone) = (String::new(), None::<String>);
         loop {
             let (histories, next) = self.store().trash().histories(bucket.id(), "", after.as_deref()).await?;
+            let trashed =
+                (histories.iter().filter_map(|it| listed_file(it, has_versions)).cloned().collect(), next);
+            let (files, next) = join_pages(
+                self.store().trash().hidden_files(bucket.id(), "", after.as_deref()).await?,
+                trashed,
+            );
             deleted.size += histories
                 .iter()
+                .filter(|history| next.as_deref().is_none_or(|last| history.key() <= last))
                 .map(if full { KeyHistory::used_bytes } else { KeyHistory::visible_bytes })
                 .sum::<u64>();
-            for file in histories.iter().filter_map(listed_file) {
+            for file in &files {
                 let key = &file.name.key;
                 gone.take_if(|folder| !key.starts_with(folder.as_str()));
                 for folder in key.match_indices('/').map(|(slash, _)| &key[..=slash]) {
@@ -215,6 +232,12 @@ impl FileLayer<'_> {
     pub async fn purge(&self, bucket: &str, keys: &[String]) -> Result<(), Error> {
         let bucket = self.open_trash(bucket).await?;
         self.require_purge(&bucket)?;
+        // The empty key also makes room in a full trash, which has the entries from before the versioning.
+        if has_versions(&bucket)? && !(keys == [""] && is_trash_full(self.store(), &bucket.row).await?) {
+            let message =
+                "This place keeps all versions of its files. Only an administrator can delete them for good.";
+            return Err(Error::with(ErrorCode::InvalidBucketState, message));
+        }
         for path in keys.iter().collect::<BTreeSet<_>>() {
             self.purge_path(&bucket, path).await?;
         }

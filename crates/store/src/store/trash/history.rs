@@ -6,6 +6,7 @@ use std::collections::VecDeque;
 use super::key_history::FileAt;
 use super::key_history::is_temporary;
 use super::pages::PAGE;
+use super::versioned::join_pages;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::base::VersionId;
@@ -39,7 +40,8 @@ impl Trash<'_> {
         path: &str,
         after: Option<&str>,
     ) -> Result<(Vec<TrashEntry>, Option<String>), Error> {
-        self.last_deleted((bucket, path), after, false).await
+        let hidden = self.hidden_files(bucket, path, after).await?;
+        Ok(join_pages(hidden, self.last_deleted((bucket, path), after, false).await?))
     }
 
     /// Like [`Self::deleted`], for the files whose key another file has now.
@@ -68,6 +70,7 @@ impl Trash<'_> {
         // Windows creates a file empty before it writes the content.
         let is_placeholder =
             |entry: &TrashEntry| entry.version.record.head.size == 0 && is_temporary(&entry.name.key);
+        let mut all = self.noncurrent_versions(bucket, key).await?;
         let (mut entries, mut next) = (Vec::new(), VecDeque::from([(key.to_owned(), FileAt::Now)]));
         for _ in 0..=RENAMES_MAX {
             let Some(place) = next.pop_front() else { break };
@@ -76,8 +79,9 @@ impl Trash<'_> {
         let mut versions =
             Vec::from_iter(entries.into_iter().filter(|entry| entry.is_removal() && !is_placeholder(entry)));
         versions.sort_by_key(|entry| std::cmp::Reverse(entry.name.id));
-        versions.truncate(VERSIONS_MAX);
-        Ok(versions)
+        all.extend(versions);
+        all.truncate(VERSIONS_MAX);
+        Ok(all)
     }
 
     /// Returns the entries that a file has got at one key, and adds the places of its earlier entries to `next`. A file that was

@@ -155,6 +155,16 @@ impl KeyHistory {
         (!entries.iter().any(TrashEntry::is_restore)).then_some(entries)
     }
 
+    /// Returns the key, or the empty text if it has no entries.
+    pub fn key(&self) -> &str {
+        self.entries.first().map_or("", |entry| &entry.name.key)
+    }
+
+    /// Returns whether the current object has the content of an entry.
+    pub fn has_content_of(&self, entry: &TrashEntry) -> bool {
+        self.current.as_ref().is_some_and(|current| current.head.etag == entry.version.record.head.etag)
+    }
+
     /// Returns whether a file has the key now.
     pub const fn is_taken(&self) -> bool {
         self.current.is_some()

@@ -4,7 +4,7 @@
 //! deleted buckets and replaced settings, and `expiry` deletes old entries. `recovery::restore` reads the log.
 //!
 //! In a home or team folder, the log is also the history of the files: `pages` reads it, `key_history` finds them in it, `history` shows them to
-//! people, `saves` keeps a file whole through a save, and `budgets` and `thinning` bound the size.
+//! people, `saves` keeps a file whole through a save, and `budgets` and `thinning` bound the size. `versioned` adds the versions of a bucket that has them.
 //!
 //! Invariants:
 //! - An entry owns the content of its version. Only rows and references move; no bytes are copied.
@@ -22,6 +22,7 @@ pub mod pages;
 pub(in crate::store) mod saves;
 mod thinning;
 pub(crate) mod undo;
+pub mod versioned;
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;

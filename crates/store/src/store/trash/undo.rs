@@ -127,15 +127,18 @@ impl RestoreAction {
 }
 
 impl Trash<'_> {
-    /// Makes the content of an entry the object of a key, in a bucket without versioning. A refusal has its reason.
+    /// Makes the content of an entry the object of a key. With versioning, it becomes a new version. A refusal has its reason.
     pub async fn put_back_as(
         self,
         bucket: &Bucket,
         key: &ObjectKey,
         entry: &Object,
     ) -> Result<(), UpdateError<String>> {
-        let action =
-            RestoreAction::PutBack(PastVersion { record: entry.record.clone(), source: entry.clone() });
+        let past = PastVersion { record: entry.record.clone(), source: entry.clone() };
+        let action = match bucket.record.versioning().map_err(Error::from)? {
+            Versioning::Never => RestoreAction::PutBack(past),
+            Versioning::Enabled | Versioning::Suspended => RestoreAction::Copy(past),
+        };
         match self.undo(bucket, key, &action, None).await? {
             true => Ok(()),
             false => Err(UpdateError::Refused("the file has changed meanwhile".to_owned())),

@@ -56,7 +56,7 @@ export default {
     newVersions: 'When a file is replaced or deleted',
     keepVersions: 'Keep the old version',
     stopVersions: 'Keep no more versions; those that exist stay',
-    noVersions: 'Keep nothing',
+    noVersions: 'Keep no version; only a trash keeps the file',
     expiry: 'Delete automatically',
     expiryHint: 'Leave a field empty to keep the files.',
     expireDays: 'Delete files after this many days',

@@ -56,7 +56,7 @@ export default {
     newVersions: '文件被替换或删除时',
     keepVersions: '保留旧版本',
     stopVersions: '不再保留新的版本，已有版本不变',
-    noVersions: '不保留',
+    noVersions: '不保留版本，仅由回收站保留文件',
     expiry: '自动删除',
     expiryHint: '留空则保留文件。',
     expireDays: '多少天后删除文件',

@@ -1,0 +1,107 @@
+//! Presents the versions of a home or team folder with versioning as entries of its trash, so that people see one history.
+//!
+//! A file is deleted if its latest version is a delete marker. The entries exist only in memory, and their rows are those of the versions.
+
+use std::cmp::Reverse;
+
+use super::Trash;
+use super::entries::TrashEntry;
+use super::pages::PAGE;
+use crate::base::BucketId;
+use crate::meta::RowKey;
+use crate::meta::Stored;
+use crate::meta::keys;
+use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashId;
+use crate::meta::keys::trash::TrashKey;
+use crate::meta::keys::trash::TrashKind;
+use crate::meta::records;
+use crate::store::Error;
+use crate::store::Object;
+use crate::store::sharing::is_folder;
+
+/// Entries in the order of their keys, and the key after which the next page begins.
+pub type EntryPage = (Vec<TrashEntry>, Option<String>);
+
+/// Returns the entries for the versions behind the latest one of a key, newest first. Each has the time of its successor.
+fn as_entries((bucket, key): (BucketId, &str), latest: &Object, mut older: Vec<Object>) -> Vec<TrashEntry> {
+    // The rows have this order already, except for the null version.
+    older.sort_by_key(|Object { record, .. }| (Reverse(record.head.modified), record.head.version.is_null()));
+    let successors = std::iter::once(latest).chain(&older);
+    let entry = |(version, Object { record: next, .. }): (&Object, &Object)| {
+        let kind = if next.head.is_delete_marker { TrashKind::Deleted } else { TrashKind::Removed };
+        // The number only tells apart the versions of one millisecond.
+        let position = version.record.head.version.position();
+        let id = TrashId { at: next.head.modified, number: (position >> 64) as u32 ^ position as u32, kind };
+        TrashEntry { name: TrashKey { bucket, key: key.to_owned(), id }, version: version.clone() }
+    };
+    older.iter().zip(successors).map(entry).filter(TrashEntry::is_removal).collect()
+}
+
+/// Joins a page of files that delete markers hide with a page of the trash. The first has the later file of a key.
+pub fn join_pages((mut hidden, next_hidden): EntryPage, (trashed, next_trashed): EntryPage) -> EntryPage {
+    let next = next_hidden.into_iter().chain(next_trashed).min();
+    hidden.extend(trashed);
+    hidden.retain(|entry| next.as_ref().is_none_or(|last| entry.name.key <= *last));
+    hidden.sort_by(|one, other| one.name.key.cmp(&other.name.key));
+    hidden.dedup_by(|later, first| later.name.key == first.name.key);
+    (hidden, next)
+}
+
+impl Trash<'_> {
+    /// Returns a page of the files in a folder, or the one file, that delete markers hide.
+    pub async fn hidden_files(
+        self,
+        bucket: BucketId,
+        path: &str,
+        after: Option<&str>,
+    ) -> Result<EntryPage, Error> {
+        let prefix =
+            if is_folder(path) { keys::versions_from(bucket, path) } else { keys::versions_of(bucket, path) };
+        let after = after.map(|key| trash::behind(keys::versions_of(bucket, key)));
+        let rows = self.version_rows(prefix, after).await?;
+        let (next, mut files) =
+            (rows.get(PAGE - 1).map(|(key, _)| key.clone()).filter(|_| is_folder(path)), Vec::new());
+        for of_key in rows.chunk_by(|one, other| one.0 == other.0) {
+            let (key, marker) = &of_key[0];
+            if marker.row != keys::delete_marker(bucket, key) {
+                continue;
+            }
+            let older = match next.as_ref() == Some(key) {
+                true => self.version_rows(keys::versions_of(bucket, key), Some(marker.row.clone())).await?,
+                false => of_key[1..].to_vec(),
+            };
+            let older = older.into_iter().map(|(_, version)| version).collect();
+            files.extend(as_entries((bucket, key), marker, older).into_iter().next());
+        }
+        Ok((files, next))
+    }
+
+    /// Returns the noncurrent versions of a key, newest first. They include earlier files with this key, which the bin cannot show.
+    pub(super) async fn noncurrent_versions(
+        self,
+        bucket: BucketId,
+        key: &str,
+    ) -> Result<Vec<TrashEntry>, Error> {
+        let rows = self.version_rows(keys::versions_of(bucket, key), None).await?;
+        let older = Vec::from_iter(rows.into_iter().map(|(_, version)| version));
+        if older.is_empty() {
+            return Ok(Vec::new());
+        }
+        let current = self.store.objects().read_row(keys::current(bucket, key)).await?;
+        Ok(current.map(|current| as_entries((bucket, key), &current, older)).unwrap_or_default())
+    }
+
+    async fn version_rows(
+        self,
+        prefix: RowKey,
+        after: Option<RowKey>,
+    ) -> Result<Vec<(String, Object)>, Error> {
+        let version = |(row, Stored { revision, record }): (RowKey, Stored<records::Object>)| {
+            let key =
+                keys::object_key(&row).ok_or_else(|| Error::internal("list versions", row.describe()))?;
+            Ok((key, Object { row, revision, record }))
+        };
+        self.store.metadata.scan(prefix, after, PAGE).await?.into_iter().map(version).collect()
+    }
+}
