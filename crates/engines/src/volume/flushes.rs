@@ -52,13 +52,14 @@ impl SlowFlushes {
 }
 
 impl Volume {
-    /// Measures how long the disk needs to make a block durable. Must be called before clients use the volume. Without it, large
+    /// Measures how long the disk needs to make a block durable, and whether it can write past the page cache. Must be called before clients use the volume. Without it, large
     /// part files are written as on a fast disk.
     pub fn measure_flushes(&mut self) {
         let probe = FlushProbe {
             disk: Arc::clone(&self.disk),
             root: self.root.clone(),
             identity: self.identity.clone(),
+            has_direct_writes: Arc::clone(&self.has_direct_writes),
         };
         let slow = SlowFlushes::new(false);
         let is_fast = Arc::downgrade(&slow.is_fast);
@@ -89,13 +90,16 @@ struct FlushProbe {
     disk: Arc<dyn Disk>,
     root: PathBuf,
     identity: VolumeIdentity,
+    has_direct_writes: Arc<AtomicBool>,
 }
 
 impl FlushProbe {
     /// Returns the time in which a block becomes durable, or `None` if it cannot be written.
     fn measure(&self) -> Option<Duration> {
         let begun = timer::now();
-        let time = write_probe(self.disk.as_ref(), &self.root).ok().map(|()| timer::since(begun));
+        let time = write_probe(self.disk.as_ref(), &self.root, &self.has_direct_writes)
+            .ok()
+            .map(|()| timer::since(begun));
         // A file that stays is removed by the next probe.
         let _ = remove_probe(self.disk.as_ref(), &self.root);
         time

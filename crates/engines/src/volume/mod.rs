@@ -39,6 +39,7 @@ use std::path::Path;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering;
 
 use parking_lot::Mutex;
 
@@ -118,6 +119,8 @@ pub struct Volume {
     has_slow_syncs: Arc<AtomicBool>,
     /// Set if flushes were slow when the volume was opened.
     slow_flushes: Option<SlowFlushes>,
+    /// `false` after a probe has shown that direct writes fail.
+    has_direct_writes: Arc<AtomicBool>,
     /// Device number of the file system, if it is known.
     device: Option<String>,
     /// Directory of a MinIO server that contained the volume when it was opened.
@@ -169,6 +172,7 @@ impl Volume {
             writing: Arc::default(),
             has_slow_syncs: Arc::default(),
             slow_flushes: None,
+            has_direct_writes: Arc::new(AtomicBool::new(true)),
             device: device_number(root),
             minio_around: minio_data_around(root),
             _lock: None,
@@ -271,7 +275,8 @@ impl Volume {
     /// go through the page cache, and the upload goes on meanwhile. This copies them, which a fast disk does not need.
     fn new_file(&self, length_hint: Option<u64>) -> NewFile {
         let is_large = length_hint.is_none_or(|length| length >= UNCACHED_FROM_BYTES);
-        let direct = is_large && self.slow_flushes().is_none();
+        let direct =
+            is_large && self.slow_flushes().is_none() && self.has_direct_writes.load(Ordering::Relaxed);
         NewFile { direct, reserve_bytes: length_hint.unwrap_or(0) }
     }
 

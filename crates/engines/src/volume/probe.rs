@@ -2,6 +2,8 @@
 //! past the page cache, makes it durable, reads it back and deletes it.
 
 use std::path::Path;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use std::time::Instant;
 
@@ -38,7 +40,8 @@ impl Volume {
         if !self.is_there() {
             return Probe { read: Err(missing()), written: Err(missing()) };
         }
-        let written = write_probe(self.disk.as_ref(), &self.root).and_then(|()| self.check_time(begun));
+        let written = write_probe(self.disk.as_ref(), &self.root, &self.has_direct_writes)
+            .and_then(|()| self.check_time(begun));
         let begun = timer::now();
         let read = match &written {
             Ok(()) => self.read_probe().and_then(|()| self.check_time(begun)),
@@ -72,7 +75,8 @@ impl Volume {
     }
 }
 
-pub(super) fn write_probe(disk: &dyn Disk, root: &Path) -> Result<(), Error> {
+/// Writes the block. Clears `has_direct_writes` if the file system opens a file for direct I/O but cannot write it, as mergerfs does.
+pub(super) fn write_probe(disk: &dyn Disk, root: &Path, has_direct_writes: &AtomicBool) -> Result<(), Error> {
     let path = root.join(NAME);
     let failed = |operation| move |error| Error::io(operation, &root.join(NAME), error);
     // An interrupted earlier probe may have left its file.
@@ -82,9 +86,17 @@ pub(super) fn write_probe(disk: &dyn Disk, root: &Path) -> Result<(), Error> {
         }
         _ => {}
     }
-    let new = NewFile { direct: true, reserve_bytes: 0 };
+    let new = NewFile { direct: has_direct_writes.load(Ordering::Relaxed), reserve_bytes: 0 };
     let file = disk.create(&path, new).map_err(failed("create"))?;
-    file.write_at(pattern().bytes(), 0).map_err(failed("write"))?;
+    match file.write_at(pattern().bytes(), 0) {
+        Err(error) if new.direct && error.kind() == std::io::ErrorKind::InvalidInput => {
+            tracing::info!(volume = %root.display(), "this file system has no direct writes; large files pass through the page cache");
+            has_direct_writes.store(false, Ordering::Relaxed);
+            drop(file);
+            return write_probe(disk, root, has_direct_writes);
+        }
+        written => written.map_err(failed("write"))?,
+    }
     file.sync().map_err(failed("sync"))?;
     if !file.is_direct() {
         // The block must be read back from the disk.

@@ -173,6 +173,17 @@ fn a_disk_that_hangs_counts_as_slow_until_a_flush_is_fast() {
 }
 
 #[test]
+fn a_file_system_that_refuses_direct_writes_gets_none() {
+    let disk = SimDisk::default();
+    let mut volume = volume_on(&disk);
+    // The probe removes its file, creates it, and writes, which gets EINVAL.
+    disk.fail_at(3, 22);
+    volume.measure_flushes();
+    assert!(volume.slow_flushes.is_none() && !volume.new_file(None).direct);
+    assert!(volume.probe().written.is_ok());
+}
+
+#[test]
 fn only_large_files_on_fast_disks_bypass_the_page_cache() {
     let mut volume = volume_on(&SimDisk::default());
     let is_direct = |volume: &Volume, length| volume.new_file(length).direct;
