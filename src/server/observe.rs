@@ -20,6 +20,7 @@ use holdall_engines::volume::Roster;
 use holdall_engines::volume::Volume;
 use holdall_engines::volume::VolumeErrorKind;
 use holdall_engines::volume::is_foreign;
+use holdall_engines::volume::is_incidental;
 use holdall_store::store::METADATA;
 
 /// Subdirectory of a volume with the part files.
@@ -134,8 +135,7 @@ fn observe(disk: &Arc<dyn Disk>, path: &Path, is_given: bool) -> Result<Observed
             return Ok(observed);
         }
     };
-    // Each new ext4 file system has this directory.
-    let is_empty = names.iter().all(|name| name == "lost+found");
+    let is_empty = names.iter().all(|name| is_incidental(name));
     observed.has_metadata = names.iter().any(|name| name == METADATA);
     observed.roster = match Roster::read(disk.as_ref(), path) {
         Err(error) if matches!(error.kind(), VolumeErrorKind::Newer(_)) => return Err(error.into()),

@@ -36,6 +36,31 @@ struct Document {
     created_ms: u64,
 }
 
+/// Returns whether file systems, desktops or tools put this name into directories that are otherwise empty.
+pub fn is_incidental(name: &str) -> bool {
+    let known = [
+        "lost+found",
+        ".gitkeep",
+        ".keep",
+        ".DS_Store",
+        ".fseventsd",
+        ".Spotlight-V100",
+        ".Trashes",
+        "@eaDir",
+        "#recycle",
+        "#snapshot",
+        "@Recycle",
+        ".@__thumb",
+        ".snapshot",
+        ".zfs",
+        "Thumbs.db",
+        "desktop.ini",
+        "$RECYCLE.BIN",
+        "System Volume Information",
+    ];
+    known.contains(&name) || name.starts_with(".Trash-")
+}
+
 /// Returns whether a name in the root of a directory does not belong to Holdall. Such a directory must not
 /// become a volume.
 pub fn is_foreign(name: &str) -> bool {
@@ -51,10 +76,9 @@ pub fn is_foreign(name: &str) -> bool {
         "holdall-volume.new",
         super::roster::NAME,
         super::roster::NEW_NAME,
-        "lost+found",
         "lock",
     ];
-    !ours.contains(&name)
+    !ours.contains(&name) && !is_incidental(name)
 }
 
 impl VolumeIdentity {

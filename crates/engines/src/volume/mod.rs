@@ -81,6 +81,7 @@ pub use health::Health;
 pub use health::PROBE_AFTER;
 pub use identity::VolumeIdentity;
 pub use identity::is_foreign;
+pub use identity::is_incidental;
 pub use name::PartName;
 pub use name::ShardId;
 pub use part_reader::PartReader;

@@ -294,6 +294,15 @@ fn nothing_is_written_to_missing_mounts_and_foreign_directories() {
 }
 
 #[test]
+fn files_that_appear_by_themselves_stay_in_a_new_volume() {
+    let (disk, root) = (SimDisk::default(), Path::new("/nas"));
+    disk.create_dirs(&root.join("@eaDir")).unwrap();
+    disk.create(&root.join(".DS_Store"), NewFile::default()).unwrap();
+    Volume::format(Arc::new(disk.clone()), root, identity()).unwrap();
+    assert!(disk.paths().contains(&root.join(".DS_Store")));
+}
+
+#[test]
 fn a_full_volume_refuses_new_part_files_but_can_be_read_and_emptied() {
     let disk = SimDisk::default();
     let volume = volume_on(&disk);
