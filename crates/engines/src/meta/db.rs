@@ -441,6 +441,10 @@ fn database_options(setup: &Setup) -> rocksdb::Options {
     // RocksDB's own log messages: enough to explain an incident, and limited.
     db.set_keep_log_file_num(4);
     db.set_max_log_file_size(4 << 20);
+    // Periodic statistics and notes would keep an idle hard disk from sleeping.
+    db.set_log_level(rocksdb::LogLevel::Warn);
+    db.set_stats_dump_period_sec(0);
+    db.set_stats_persist_period_sec(0);
     db
 }
 
