@@ -83,6 +83,11 @@ impl Job for BackupJob {
         Sharing::OneServer
     }
 
+    /// Verification, pruning and the extension of locks report no bytes. The target fails when its schedule is not kept.
+    fn has_silent_phases(&self) -> bool {
+        true
+    }
+
     fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {
         Box::pin(self.advance(control))
     }

@@ -16,6 +16,7 @@ use tokio::sync::watch;
 use super::registry::Command;
 use super::registry::JobStatus;
 use super::registry::State;
+use super::watchdog::Watchdog;
 use super::worker::Step;
 use crate::base::Timestamp;
 use crate::meta::records;
@@ -51,6 +52,7 @@ pub struct JobControl {
     clock: Arc<dyn Clock>,
     shared: Mutex<Shared>,
     changes: watch::Sender<()>,
+    pub(super) watchdog: Watchdog,
 }
 
 struct Shared {
@@ -107,7 +109,8 @@ impl JobControl {
             obstacle: None,
             used_until: now,
         };
-        Self { name, yields, traffic, clock, shared: Mutex::new(shared), changes: watch::channel(()).0 }
+        let (changes, watchdog) = (watch::channel(()).0, Watchdog::default());
+        Self { name, yields, traffic, clock, shared: Mutex::new(shared), changes, watchdog }
     }
 
     /// Returns the name of the job.
@@ -139,11 +142,12 @@ impl JobControl {
 
     /// Returns the status of the job.
     pub fn status(&self) -> JobStatus {
+        let alarm = self.watchdog.alarm().map(str::to_owned);
         let shared = self.shared.lock();
         let Progress { done_bytes, total_bytes, done_items, total_items } = shared.progress;
         let state = match shared.state {
             _ if shared.is_paused() || shared.is_held => State::Paused,
-            _ if shared.obstacle.is_some() => State::Failed,
+            _ if alarm.is_some() || shared.obstacle.is_some() => State::Failed,
             state => state,
         };
         JobStatus {
@@ -157,7 +161,7 @@ impl JobControl {
             started: shared.started,
             eta_seconds: (state == State::Running).then(|| shared.eta_seconds()).flatten(),
             last_finished: shared.last_finished,
-            last_error: shared.last_error.clone().or_else(|| shared.obstacle.clone()),
+            last_error: alarm.or_else(|| shared.last_error.clone()).or_else(|| shared.obstacle.clone()),
         }
     }
 
@@ -180,6 +184,7 @@ impl JobControl {
 
     /// Starts a pass, or continues one of an earlier process, with this progress.
     pub fn begin(&self, progress: Progress) {
+        self.watchdog.note_progress();
         let mut shared = self.shared.lock();
         shared.state = State::Running;
         shared.started = Some(self.clock.now());
@@ -189,6 +194,7 @@ impl JobControl {
 
     /// Adds to the progress of the pass.
     pub fn advance(&self, bytes: u64, items: u64) {
+        self.watchdog.note_progress();
         let mut shared = self.shared.lock();
         shared.progress.done_bytes += bytes;
         shared.progress.done_items += items;
@@ -373,6 +379,7 @@ impl Shared {
 
 impl Throttle for JobControl {
     async fn spent(&self, bytes: u64, took: Duration) {
+        let _intended = self.watchdog.excuse_wait();
         if self.yields > 0 && self.traffic.is_busy() {
             timer::sleep(took * self.yields).await;
         }

@@ -38,6 +38,7 @@ pub mod site;
 mod sweep;
 pub mod trash;
 mod usage_history;
+mod watchdog;
 pub mod worker;
 
 pub use access_logs::AccessLogJob;

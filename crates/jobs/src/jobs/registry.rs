@@ -16,7 +16,7 @@ pub enum State {
     Running,
     /// An operator has paused the job.
     Paused,
-    /// The last step failed. The job retries automatically.
+    /// The last step failed, and the job retries automatically; or the current step hangs.
     Failed,
 }
 
@@ -105,6 +105,12 @@ impl JobRegistry {
     #[doc(hidden)]
     pub fn last_success_of(&self, name: &str) -> Option<Timestamp> {
         self.jobs.read().iter().find(|control| control.name() == name)?.last_success()
+    }
+
+    /// Returns whether a job is in a step that has made no progress for minutes.
+    #[doc(hidden)]
+    pub fn is_silent(&self, name: &str) -> bool {
+        self.jobs.read().iter().any(|control| control.name() == name && control.watchdog.is_silent())
     }
 
     pub(super) fn add(&self, control: Arc<JobControl>) {

@@ -24,6 +24,7 @@ use super::control::JobControl;
 use super::registry::Command;
 use super::registry::JobRegistry;
 use super::registry::State;
+use super::watchdog::CHECK_INTERVAL;
 use crate::meta::records;
 use crate::store::Error;
 use crate::store::LEASE;
@@ -85,6 +86,12 @@ pub trait Job {
     /// Returns how servers in shared mode run the job.
     fn sharing(&self) -> Sharing {
         Sharing::None
+    }
+
+    /// Returns whether a step can work for hours without reporting progress. The watchdog then makes the job unknown, but not failed.
+    #[doc(hidden)]
+    fn has_silent_phases(&self) -> bool {
+        false
     }
 
     /// Returns the position in the current pass. Empty if the pass starts from the beginning after a restart.
@@ -216,7 +223,7 @@ async fn run(
                 return run_shared(job.as_mut(), &control, &mut state_writer, lease).await;
             }
             control.while_paused().await;
-            step_unless_held(job.as_mut(), &control, &state_writer.store).await
+            step_unless_held(job.as_mut(), &control, &state_writer).await
         };
         let was_requested = control.is_requested();
         let outcome = tokio::select! {
@@ -276,10 +283,28 @@ async fn run(
     }
 }
 
-async fn step_unless_held(job: &mut dyn Job, control: &JobControl, store: &Store) -> Result<Step, Error> {
-    let is_held = store.holds().is_held(job.name()).await?;
-    control.set_held(is_held);
-    if is_held { Ok(Step::Idle) } else { job.step(control).await }
+/// Runs a step under the watchdog. A step that hangs is only reported, because it may still end.
+async fn step_unless_held(
+    job: &mut dyn Job,
+    control: &JobControl,
+    state_writer: &JobStateWriter,
+) -> Result<Step, Error> {
+    let (_watched, is_checked) = (control.watchdog.watch_step(), !job.has_silent_phases());
+    let mut step = pin!(async {
+        let is_held = state_writer.store.holds().is_held(job.name()).await?;
+        control.set_held(is_held);
+        if is_held { Ok(Step::Idle) } else { job.step(control).await }
+    });
+    loop {
+        tokio::select! {
+            biased;
+            outcome = &mut step => return outcome,
+            () = timer::sleep(CHECK_INTERVAL), if is_checked => {
+                control.watchdog.check();
+                state_writer.report(control, true);
+            }
+        }
+    }
 }
 
 /// Returns the time until the next step, unless the job is busy. `is_running` is `false` if another server has its lease.
@@ -343,7 +368,7 @@ async fn run_shared(
     if control.pause_flag().load(Ordering::Relaxed) {
         return Ok(Step::Idle);
     }
-    let mut step = pin!(step_unless_held(job, control, &state_writer.store));
+    let mut step = pin!(step_unless_held(job, control, state_writer));
     loop {
         tokio::select! {
             outcome = &mut step => return outcome,

@@ -23,6 +23,7 @@ use crate::store::Throttle as _;
 use crate::store::fixture::Fixture;
 use crate::sys::clock::SystemClock;
 use crate::sys::timer;
+use crate::sys::timer::TestClock;
 
 const STEP_BYTES: u64 = 1000;
 const STEPS: usize = 5;
@@ -255,4 +256,57 @@ async fn a_job_that_has_panicked_is_failed_while_the_others_run() {
     }
     assert_eq!(state("walk"), State::Idle);
     runner.stop();
+}
+
+/// Its step waits for its rate limit, and then for ever.
+struct Hanging;
+
+impl Job for Hanging {
+    fn name(&self) -> &'static str {
+        "hanging"
+    }
+
+    fn pause(&self) -> Duration {
+        Duration::ZERO
+    }
+
+    fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {
+        Box::pin(async {
+            control.spent(1 << 20, Duration::ZERO).await;
+            std::future::pending().await
+        })
+    }
+}
+
+#[tokio::test]
+async fn a_step_that_hangs_becomes_silent_and_then_fails() {
+    let Some(clock) = TestClock::take() else { return };
+    let fixture = Fixture::new(1, 1);
+    let control = JobControl::new("hanging", 0, Arc::default(), Arc::new(SystemClock));
+    let (mut job, writer) = (Hanging, super::JobStateWriter::new(Arc::clone(&fixture.store), false));
+    let health = || (control.watchdog.is_silent(), control.status().state == State::Failed);
+    // One byte a second: the step waits for twelve days.
+    control.command(Command::Rate(1));
+    let mut step = Box::pin(super::step_unless_held(&mut job, &control, &writer));
+    let mut pass = async |times: u32, time: Duration| {
+        for _ in 0..times {
+            clock.advance(time);
+            assert!(timer::timeout(Duration::from_millis(5), &mut step).await.is_err());
+        }
+    };
+    let minute = Duration::from_secs(61);
+    pass(100, minute).await;
+    assert_eq!(health(), (false, false), "a wait for the rate limit is intended");
+    control.command(Command::Rate(0));
+    pass(1, Duration::ZERO).await;
+    pass(1, minute * 10_000).await;
+    assert_eq!(health(), (true, false), "a jump of the clock is no failure");
+    pass(60, minute).await;
+    assert_eq!(health(), (true, true));
+    assert!(control.status().last_error.unwrap().contains("no progress"));
+    control.advance(1, 0);
+    assert_eq!(health(), (false, false));
+    drop(step);
+    clock.advance(minute * 10_000);
+    assert_eq!(health(), (false, false), "a job may rest for any time");
 }

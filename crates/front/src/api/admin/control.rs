@@ -46,6 +46,12 @@ pub trait AdminBackend: Send + Sync {
         None
     }
 
+    /// Returns whether a job is in a step that has made no progress for minutes.
+    #[doc(hidden)]
+    fn is_silent(&self, _job: &str) -> bool {
+        false
+    }
+
     /// Sends a command to a job.
     fn command(&self, job: &str, command: Command) -> Result<(), AdminError>;
 

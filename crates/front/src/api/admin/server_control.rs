@@ -112,6 +112,10 @@ impl admin::AdminBackend for ServerControl {
         self.jobs.last_success_of(job)
     }
 
+    fn is_silent(&self, job: &str) -> bool {
+        self.jobs.is_silent(job)
+    }
+
     fn command(&self, job: &str, command: Command) -> Result<(), AdminError> {
         self.jobs.command(job, command).map_err(|error| AdminError::unknown(error.to_string()))
     }
