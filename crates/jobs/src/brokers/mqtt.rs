@@ -24,7 +24,7 @@ use crate::sys::entropy::SystemEntropy;
 use crate::sys::entropy::random_text;
 use crate::tls::Socket;
 
-/// Maximum length of a packet. Keys and metadata of an object are much shorter.
+/// Maximum length of a packet from the broker, which sends only confirmations. Messages have only the limit of the broker.
 const PACKET_BYTES_MAX: usize = 256 << 10;
 
 /// The broker closes a connection that is idle for one and a half times as many seconds. The next event opens a new one.
@@ -138,8 +138,7 @@ impl MqttConnection {
             return Err(failed("the broker confirms no messages: it allows only quality of service 0"));
         }
         self.window = limits.receive_max.map_or(self.window, |window| usize::from(window.max(1)));
-        self.packet_bytes_max =
-            limits.max_packet_size.map_or(PACKET_BYTES_MAX, |bytes| PACKET_BYTES_MAX.min(bytes as usize));
+        self.packet_bytes_max = limits.max_packet_size.map_or(self.packet_bytes_max, |bytes| bytes as usize);
         Ok(())
     }
 
@@ -204,7 +203,7 @@ impl Mqtt {
         let socket = super::dial(&host, port, self.tls.as_ref()).await.map_err(NotConnected::Failed)?;
         let (socket, window) = (BufStream::new(socket), usize::from(u16::MAX));
         let mut connection =
-            MqttConnection { socket, version, window, packet_bytes_max: PACKET_BYTES_MAX, is_new: true };
+            MqttConnection { socket, version, window, packet_bytes_max: usize::MAX, is_new: true };
         let failed = |error: io::Error| match error.kind() {
             io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset => NotConnected::Closed,
             _ => NotConnected::Failed(error.to_string()),

@@ -130,3 +130,21 @@ async fn a_message_after_which_an_old_broker_closes_the_connection_blocks_no_oth
     assert_eq!(client.send(&messages(&["a"])).await, Ok(()));
     assert_eq!(*log.lock(), "3!3a");
 }
+
+#[tokio::test]
+async fn a_large_message_is_sent_to_a_broker_without_a_limit() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("mqtt://{}/t", listener.local_addr().unwrap());
+    let body = format!("{}z", "x".repeat(2 * PACKET_BYTES_MAX));
+    tokio::spawn(async move {
+        let socket = BufStream::new(Socket::Plain(listener.accept().await.unwrap().0));
+        let mut peer =
+            MqttConnection { socket, version: MqttVersion::V5, window: 0, packet_bytes_max: 0, is_new: true };
+        peer.read().await.unwrap();
+        peer.write(ACCEPTED_V5).await.unwrap();
+        peer.socket.read_exact(&mut vec![0; 2 * PACKET_BYTES_MAX]).await.unwrap();
+        while peer.socket.read_u8().await.unwrap() != b'z' {}
+        peer.write(&[0x40, 2, 0, 1]).await.unwrap();
+    });
+    assert_eq!(client_of(&url).unwrap().send(&messages(&[&body])).await, Ok(()));
+}
