@@ -453,7 +453,7 @@ def lost_history(_: object) -> None:
         there = Reader(strict.port)
         older = next(version for version in flat(there.listing()) if not version.is_latest)
         there.s3.delete_object(Bucket="photos", Key="a", VersionId=older.id)
-        one.command("verify", target, "--repair")
+        one.command("verify", target, "--repair", fails=True)
         equal(one.status()["healthy"], False, "healthy after a repair")
         equal(one.run("replication", "verify", target).returncode, 1, "the exit code of verify")
         one.command("failures", target, "--drop")

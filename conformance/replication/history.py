@@ -256,7 +256,8 @@ class History:
         end = time.monotonic() + PATIENCE
         if self.is_restored and self.variant.maker != "Holdall":
             # The manual demands this, because only another Holdall shows every restore.
-            self.source.command("verify", self.source.target()["id"], "--repair")
+            done = self.source.run("replication", "verify", self.source.target()["id"], "--repair")
+            true(done.returncode == 0 or "no repair ends" in done.stderr, f"seed {SEED}: verify --repair: {done.stderr}")
         while not self.look():
             states = [(sender.target(), sender.status()["reasons"], sender.failures()) for sender in self.senders] if time.monotonic() > end else []
             true(not states, f"seed {SEED}: the servers do not become healthy and equal: {states}")

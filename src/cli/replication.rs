@@ -105,8 +105,8 @@ Examples:
     /// Compare both sides, and print the differences
     #[command(after_help = "\
 Compares the version ids, sizes, ETags, headers, metadata, tags and locks of all versions. The exit
-code is 1 if versions are missing at the target or different. Versions that only the target has
-are shown.
+code is 1 if versions are missing at the target or different; with --repair, if no new copy can end
+a difference. Versions that only the target has are shown.
 
 Examples:
   holdall replication verify 3f9a1c07
@@ -227,8 +227,14 @@ pub(super) fn run(args: &ReplicationArgs) -> anyhow::Result<()> {
         command => targets.targets.iter().flat_map(|target| description(command, target)).collect(),
     };
     args.remote.print(&targets, text)?;
-    match (&args.command, targets.targets.first().map(differences)) {
-        (Command::Verify { repair: false, .. }, Some(1..)) => bail!("both sides are different"),
+    match (&args.command, targets.targets.first()) {
+        (Command::Verify { repair: false, .. }, Some(report)) if differences(report) > 0 => {
+            bail!("both sides are different")
+        }
+        (Command::Verify { id, .. }, Some(report)) if report.differences > 0 => bail!(
+            "no repair ends {}; `holdall replication failures {id} --drop` accepts that",
+            human::count(report.differences, "difference", "differences")
+        ),
         _ => Ok(()),
     }
 }

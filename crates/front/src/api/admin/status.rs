@@ -162,7 +162,8 @@ async fn add_data(
 
 fn add_jobs(state: &AdminState, jobs: &[wire::Job], survey: &mut Survey) {
     for job in jobs {
-        let is_doubtful = job.state == "paused" || job.last_error.is_some() || state.backend.is_silent(&job.name);
+        let is_doubtful =
+            job.state == "paused" || job.last_error.is_some() || state.backend.is_silent(&job.name);
         let evidence = Evidence::of(state.backend.last_success_of(&job.name), is_doubtful);
         survey.report(ComponentKind::Job, &job.name, evidence, health::job_problem(job));
     }
