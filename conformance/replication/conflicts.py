@@ -348,7 +348,8 @@ def restored_holdall(_: object) -> None:
         equal(two.ask("GET", "/photos/erased")[1], b"erased", "a version that the backup has brought back")
         one.command("verify", one.target()["id"], fails=True)
         true(not one.status()["healthy"], "a comparison alone ends no alarm")
-        one.command("verify", one.target()["id"], "--repair")
+        examples = one.command("verify", one.target()["id"], "--repair")["targets"][0]["pass"]["examples"]
+        true(any("the repair deletes it at the target: erased" in line for line in examples), f"the deletion is named: {examples}")
         rest(one, two)
 
 

@@ -124,7 +124,7 @@ impl Scanner<'_> {
             let mut pass = RunningPass { scan: scan.clone(), state, is_suspicious, doubtful_until };
             if scan.compares && scan.cursor.is_empty() {
                 if removes {
-                    self.repeat_removals(&pass, unlocks).await?;
+                    self.repeat_removals(&mut pass, unlocks).await?;
                 }
                 self.note_revived(&mut pass).await?;
             }
@@ -147,11 +147,12 @@ impl Scanner<'_> {
 
     /// Sends the logged deletions again, and waits until the target has them. With `unlocks`, it also weakens locks
     /// again. That needs a known restore, because the target may have set its own locks since.
-    async fn repeat_removals(&self, pass: &RunningPass, unlocks: bool) -> Result<(), PassError> {
+    async fn repeat_removals(&self, pass: &mut RunningPass, unlocks: bool) -> Result<(), PassError> {
         let (jobs, arn, begun) = (self.copier.store.job_state(), &self.copier.arn, pass.scan.begun);
         // The pass must show that it cannot go on if the target is away.
         let ask = async || self.copier.remote.setting("versioning", "Status").await.map_err(failed);
         ask().await?;
+        self.note_deletions(pass).await?;
         jobs.repeat_removals(arn, begun, unlocks).await?;
         while jobs
             .events_for(arn, None, 1)
@@ -164,6 +165,41 @@ impl Scanner<'_> {
             ask().await?;
         }
         Ok(())
+    }
+
+    /// Names the versions at the target that a repair is about to delete. The log has all of them, because examples are few.
+    async fn note_deletions(&self, pass: &mut RunningPass) -> Result<(), PassError> {
+        let (jobs, log, mut after) = (self.copier.store.job_state(), removals_queue(&self.copier.arn), None);
+        loop {
+            let rows = jobs.events_for(&log, after, PAGE).await?;
+            let Some((last, _)) = rows.last() else { return Ok(()) };
+            after = Some(last.clone());
+            let copies = futures_util::stream::iter(&rows).map(|(_, row)| self.undeleted_copy(&row.record));
+            let copies: Vec<_> = copies.buffered(PARALLEL).try_collect().await?;
+            for ListedVersion { key, id, .. } in copies.into_iter().flatten() {
+                tracing::warn!(
+                    target = self.copier.arn,
+                    key,
+                    version = id,
+                    "a repair repeats a deletion at the target"
+                );
+                pass.note("was deleted here, and the repair deletes it at the target", &key, &id);
+            }
+        }
+    }
+
+    /// Returns the copy that the target still has of a version with a logged deletion.
+    async fn undeleted_copy(&self, event: &records::Event) -> Result<Option<ListedVersion>, PassError> {
+        let (jobs, remote) = (self.copier.store.job_state(), &self.copier.remote);
+        if event.kind != EventType::Delete || jobs.changed_version(event).await?.is_some() {
+            return Ok(None);
+        }
+        let id = match remote.kind.keeps_versions() {
+            true => event.version.map(|version| remote.version_text(version)),
+            false => event.copy.clone(),
+        };
+        let Some(id) = id else { return Ok(None) };
+        remote.version(&event.key, &id).await.map_err(failed)
     }
 
     /// Counts the deleted versions that exist here again. A restored target sends the versions that waited in its backup.
