@@ -86,7 +86,7 @@ pub(crate) fn run(
             None => Ok(0),
         };
         let before = at_rest().await?;
-        report.rows = engines.store.maintenance().check_rows(usize::MAX, examples_max).await?;
+        report.rows = engines.store.maintenance().check_rows(examples_max).await?;
         if at_rest().await? != before {
             return Err(Error::Other("buckets have moved during the check; run it again".to_owned()));
         }

@@ -163,7 +163,7 @@ impl<'a> SharedEngineCalls<'a> {
         }
         // The copies of a move would look like rows without their objects.
         if databases.unfinished_move().is_none()
-            && let Some(example) = self.store.maintenance().check_rows(1, 1).await?.examples.first()
+            && let Some(example) = self.store.maintenance().check_rows(1).await?.examples.first()
         {
             return Err(Error::unavailable(format!(
                 "the database is incomplete, as after a restore that broke off: {example}. Restore it again"

@@ -36,20 +36,19 @@ pub struct RowFindings {
 type Lack = Result<Option<&'static str>, Error>;
 
 impl BlobMaintenance<'_> {
-    /// Checks the first `pages_max` thousand rows of each table. A restore loads each table completely or not at all, so one page
-    /// is enough to find such a gap. Servers may run meanwhile.
+    /// Checks all rows of the tables of objects and buckets. Servers may run meanwhile.
     #[doc(hidden)]
-    pub async fn check_rows(self, pages_max: usize, examples_max: usize) -> Result<RowFindings, Error> {
+    pub async fn check_rows(self, examples_max: usize) -> Result<RowFindings, Error> {
         let mut findings = RowFindings { examples_max, ..RowFindings::default() };
         let object = async |key: &RowKey, object: &records::Object| self.lack_of_object(key, object).await;
-        self.check_table(ColumnFamily::Current, pages_max, &mut findings, object).await?;
-        self.check_table(ColumnFamily::Version, pages_max, &mut findings, object).await?;
+        self.check_table(ColumnFamily::Current, &mut findings, object).await?;
+        self.check_table(ColumnFamily::Version, &mut findings, object).await?;
         let part = async |key: &RowKey, part: &records::Part| self.lack_of_body(part.body, key).await;
-        self.check_table(ColumnFamily::Part, pages_max, &mut findings, part).await?;
+        self.check_table(ColumnFamily::Part, &mut findings, part).await?;
         let reference = async |key: &RowKey, _: &Empty| self.lack_of_reference(key).await;
-        self.check_table(ColumnFamily::BlobRef, pages_max, &mut findings, reference).await?;
+        self.check_table(ColumnFamily::BlobRef, &mut findings, reference).await?;
         let bucket = async |_: &RowKey, bucket: &records::Bucket| self.lack_of_bucket(bucket).await;
-        self.check_table(ColumnFamily::Bucket, pages_max, &mut findings, bucket).await?;
+        self.check_table(ColumnFamily::Bucket, &mut findings, bucket).await?;
         if !self.has_row::<records::Bucket>(keys::all(ColumnFamily::Bucket)).await?
             && self.has_row::<records::Object>(keys::all(ColumnFamily::Current)).await?
         {
@@ -61,7 +60,6 @@ impl BlobMaintenance<'_> {
     async fn check_table<R: Record>(
         self,
         family: ColumnFamily,
-        pages_max: usize,
         findings: &mut RowFindings,
         lack_of: impl AsyncFn(&RowKey, &R) -> Lack,
     ) -> Result<(), Error> {
@@ -74,7 +72,7 @@ impl BlobMaintenance<'_> {
             Ok::<_, Error>(is_confirmed.then(|| format!("{} lacks {lack}", describe(key))))
         };
         let mut after = None;
-        for _ in 0..pages_max {
+        loop {
             let rows = self.store.metadata.scan::<R>(keys::all(family), after, BATCH).await?;
             let found: Vec<_> = stream::iter(&rows).map(&check).buffered(PARALLEL).try_collect().await?;
             found.into_iter().flatten().for_each(|sentence| findings.add(|| sentence));

@@ -287,7 +287,11 @@ fn a_part_store_that_is_rolled_back_under_a_server_is_verified() {
 fn a_restore_that_broke_off_is_not_adopted() {
     let RestoredCopy { live, bucket, parts, original, .. } = &RestoredCopy::make("incomplete");
     original.run(put(live, bucket, "small", 100));
-    assert_eq!(original.run(live.maintenance().check_rows(usize::MAX, 10)).unwrap().examples, [""; 0]);
+    // The first page of objects has no parts, so it does not show that their references are gone.
+    for number in 0..1000 {
+        original.run(put(live, bucket, &format!("0/{number}"), 1));
+    }
+    assert_eq!(original.run(live.maintenance().check_rows(10)).unwrap().examples, [""; 0]);
     for table in ["blobref", "current", "inline", "bucket", "usage"] {
         let copy = restore(original, "incomplete_table");
         copy.sql(&format!("TRUNCATE holdall.\"{table}\""));
