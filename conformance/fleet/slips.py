@@ -8,7 +8,10 @@ Holdall must refuse or report each one, say how to go on, and lose nothing.
 """
 
 import contextlib
+import json
+import pathlib
 import signal
+import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -27,6 +30,8 @@ from process import until
 from scenario import expect
 from scenario import status_of
 
+import server as holdall
+from s3 import Client
 from s3 import Interrupted
 from server import Server
 
@@ -133,6 +138,22 @@ def empty_store(lab: Lab) -> None:
     lab.objects.verify(client_of(original))
 
 
+def status_for_observer(lab: Lab) -> str:
+    """Starts a server with a console, and returns its status for a key that may only read that."""
+    port = holdall.free_port()
+    server = lab.server({"HOLDALL_CONSOLE_ADDRESS": f"127.0.0.1:{port}"})
+    statement = {"Effect": "Allow", "Action": "holdall:GetStatus", "Resource": "*"}
+    with tempfile.TemporaryDirectory() as folder:
+        policy, secret = pathlib.Path(folder, "policy"), pathlib.Path(folder, "secret")
+        policy.write_text(json.dumps({"Version": "2012-10-17", "Statement": statement}))
+        secret.write_text("secret-of-the-observer")
+        lab.succeed(["key", "create", "--access-key", "observer", "--secret-key-file", str(secret), "--policy", str(policy)],
+                    lab.through(server))
+    body: bytes = Client(port, "observer", "secret-of-the-observer").request("GET", "/-/api/admin/v1/status")[2]
+    server.stop()
+    return body.decode()
+
+
 def lost_part(lab: Lab) -> None:
     """The scrub finds a missing and a changed part without a client, and the status recovers when they are back."""
     server, damaged = lab.first_server(), {}
@@ -147,6 +168,8 @@ def lost_part(lab: Lab) -> None:
     expect(code != 0 and "missing-0" in output and "changed-0" in output, f"holdall check: exit code {code}\n{output}")
     lab.succeed(["job", "start", "scrub"], lab.through(server))
     lab.until_status(server, 1, "known", "missing-0", "changed-0")
+    output = status_for_observer(lab)
+    expect("2 parts are missing or damaged" in output and "missing-0" not in output, f"the status for an observer: {output}")
     for key in ("missing-0", "changed-0"):
         status = status_of(client_of(server), "GET", key)
         expect(status == 500, f"GET {key}: {status}")

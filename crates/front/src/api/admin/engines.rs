@@ -49,7 +49,7 @@ pub struct EngineStatus {
     /// End of the time after an adoption in which no part is deleted.
     pub hold_until: Option<String>,
     pub servers: Vec<ListedServer>,
-    /// The objects of the first parts that are missing or damaged.
+    /// The objects of the first parts that are missing or damaged. Only the root user gets them.
     pub damaged: Vec<DamagedPart>,
 }
 

@@ -45,7 +45,7 @@ impl Job for HealthJob {
         Box::pin(async {
             let Some(state) = self.0.get().and_then(Weak::upgrade) else { return Ok(Step::Idle) };
             // A failure is no error of the job: a later status would report it although the components answer again.
-            if !matches!(timer::timeout(INTERVAL, status::survey(&state)).await, Ok(Ok(_))) {
+            if !matches!(timer::timeout(INTERVAL, status::survey(&state, false)).await, Ok(Ok(_))) {
                 state.metrics.health.set(false, std::iter::empty());
             }
             Ok(Step::Idle)

@@ -31,21 +31,21 @@ use crate::sys::clock::SystemClock;
 
 /// Returns the status as the sender of a request may see it.
 pub(super) async fn status(request: &AdminRequest<'_>) -> Result<FullStatus, AdminError> {
-    let mut full = survey(request.state).await?;
     // The permission for the status does not include the listing of buckets.
-    if let Some(protection) = full.protection.as_mut().filter(|_| !is_root(request.sender)) {
-        protection.lost_objects.clear();
-    }
-    Ok(full)
+    survey(request.state, is_root(request.sender)).await
 }
 
-/// Examines all components, and records the result in the health registry.
-pub(super) async fn survey(state: &AdminState) -> Result<FullStatus, AdminError> {
+/// Examines all components, and records the result in the health registry. `names_objects` adds the names of damaged objects.
+pub(super) async fn survey(state: &AdminState, names_objects: bool) -> Result<FullStatus, AdminError> {
     let (store, mut survey) = (state.store.upgrade(), Survey::default());
-    let engines = match &store {
+    let mut engines = match &store {
         Some(store) => store.health().engine_health().await,
         None => None,
     };
+    if let Some(engines) = engines.as_mut().filter(|_| !names_objects) {
+        // The reason with their number stays.
+        engines.damaged.clear();
+    }
     survey.report(ComponentKind::Deployment, "", Evidence::Examined, None);
     engines.iter().for_each(|engines| add_engines(&mut survey, engines));
     let mut status = wire::Status {
@@ -76,6 +76,9 @@ pub(super) async fn survey(state: &AdminState) -> Result<FullStatus, AdminError>
             let earlier = Evidence::Missing(state.backend.last_success_of(&job.name));
             survey.report(ComponentKind::Job, &job.name, earlier, None);
         }
+    }
+    if let Some(protection) = protection.as_mut().filter(|_| !names_objects) {
+        protection.lost_objects.clear();
     }
     let left_out =
         state.left_out.iter().map(|why| format!("correct the settings and restart the server: {why}"));
