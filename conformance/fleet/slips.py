@@ -217,6 +217,17 @@ def no_standby(lab: Lab) -> None:
     lab.objects.verify(client_of(server))
 
 
+def start_without_standby(lab: Lab) -> None:
+    """A server that starts while commits wait for a standby is not healthy, also in its first status."""
+    lab.first_server().stop()
+    configure(lab.database, "synchronous_standby_names", "absent")
+    server = lab.server(health="ready/read")
+    code, output = lab.command(["status"], lab.through(server))
+    expect(code == 1 and "standby" in output, f"holdall status: exit code {code}\n{output}")
+    configure(lab.database, "synchronous_standby_names", "")
+    lab.until_status(server, 0)
+
+
 def cancelled_wait(lab: Lab) -> None:
     """A commit whose wait for the standby is cancelled is not acknowledged, also if the database sends no warnings by default."""
     configure(lab.database, "client_min_messages", "error")
@@ -333,6 +344,7 @@ def differing_settings(lab: Lab) -> None:
 
 
 SLIPS = [dump, physical_copy, promoted_standby, old_primary, copy_of_store, empty_store, lost_part, store_down, no_standby,
+         start_without_standby,
          cancelled_wait, synchronous_commit, fsync, trial, adopt, orphans, differing_settings]
 
 if __name__ == "__main__":

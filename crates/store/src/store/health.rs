@@ -234,6 +234,7 @@ impl StoreHealth<'_> {
         let is_trial = database.is_read_only();
         let rows = async {
             database.refresh_mark().await?;
+            database.probe_first_commit().await?;
             // The rows of a trial describe the servers of the original.
             let servers = if is_trial { Vec::new() } else { self.store.engines().servers().await? };
             let (mut further, mistakes) = databases.probe().await?;

@@ -34,6 +34,9 @@ const KNOWN_REQUEST_MAX: Duration = Duration::from_secs(2);
 /// Time for which an adoption watches the part store. Servers with writes renew the mark within it.
 const WATCH_TIME: Duration = Duration::from_secs(if cfg!(test) { 0 } else { 7 });
 
+/// Time for which a status waits for the first commit. With the reads, it stays below the time limit for a further database.
+const FIRST_COMMIT_MAX: Duration = Duration::from_secs(2);
+
 /// Pause between two looks while a start waits.
 const PAUSE: Duration = Duration::from_millis(250);
 
@@ -292,6 +295,25 @@ impl SqlMetadataStore {
         .await
     }
 
+    /// Tries a commit if none has been acknowledged yet, so that [`Self::state`] does not assume that they work.
+    #[doc(hidden)]
+    pub async fn probe_first_commit(&self) -> Result<(), Error> {
+        self.run(|engine| async move {
+            if engine.is_read_only || engine.health.has_acknowledged() || engine.health.is_uncertain() {
+                return Ok(());
+            }
+            let probing = Arc::clone(&engine);
+            // The probe goes on after this time, and records its acknowledgement itself.
+            let _ =
+                timeout(FIRST_COMMIT_MAX, tokio::spawn(async move { probing.attempt_write().await })).await;
+            if !engine.health.has_acknowledged() {
+                engine.health.committed(false);
+            }
+            Ok(())
+        })
+        .await
+    }
+
     /// Returns what this server knows of the database. Sends no statement.
     #[doc(hidden)]
     pub fn state(&self) -> DatabaseState {
@@ -309,7 +331,7 @@ impl SqlMetadataStore {
             primary: trusted
                 .map(|trusted| (engine.address.name(trusted.host), trusted.instance.run.timeline)),
             failure: engine.health.failure(),
-            commits_wait: engine.health.is_refusing(),
+            commits_wait: engine.health.do_commits_wait(),
             write_failure: engine.health.write_failure(),
             mark_failure: binding.and_then(|binding| binding.write_failure()),
             doubts,

@@ -30,6 +30,8 @@ pub(super) struct Health {
     /// Milliseconds from the start to the first commit without a known outcome since the last one with such. 0 if
     /// there is none.
     refusing_since: AtomicU64,
+    /// `true` once the database has acknowledged a commit of this process.
+    has_acknowledged: AtomicBool,
     /// Time and reason of the last commit that failed for lack of resources.
     write_failure: Mutex<Option<(Instant, String)>>,
 }
@@ -42,6 +44,7 @@ impl Health {
             is_away: AtomicBool::new(false),
             failure: Mutex::default(),
             refusing_since: AtomicU64::new(0),
+            has_acknowledged: AtomicBool::new(false),
             write_failure: Mutex::default(),
         }
     }
@@ -66,6 +69,7 @@ impl Health {
     /// Records whether a commit was acknowledged or refused, or had no known outcome.
     pub(super) fn committed(&self, is_known: bool) {
         let (now, order) = (timer::since(self.start).as_millis() as u64, Ordering::AcqRel);
+        self.has_acknowledged.fetch_or(is_known, order);
         match is_known {
             true => self.refusing_since.store(0, Ordering::Release),
             false => drop(self.refusing_since.compare_exchange(0, now.max(1), order, Ordering::Relaxed)),
@@ -129,6 +133,16 @@ impl Health {
     /// Returns whether the last commit had no known outcome.
     pub(super) fn is_uncertain(&self) -> bool {
         self.refusing_since.load(Ordering::Acquire) != 0
+    }
+
+    /// Returns whether the database has ever acknowledged a commit of this process.
+    pub(super) fn has_acknowledged(&self) -> bool {
+        self.has_acknowledged.load(Ordering::Acquire)
+    }
+
+    /// Returns whether commits count as waiting. Only an earlier acknowledgement excuses a short wait.
+    pub(super) fn do_commits_wait(&self) -> bool {
+        self.is_refusing() || self.is_uncertain() && !self.has_acknowledged()
     }
 
     /// Returns whether no commit has been acknowledged for some time, although there were some.

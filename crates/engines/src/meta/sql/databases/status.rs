@@ -131,6 +131,7 @@ impl Databases {
         }
         let database = &self.open(map, number).await?.store;
         database.refresh_mark().await?;
+        database.probe_first_commit().await?;
         let (before, time, after) =
             (self.first().time().await?, database.time().await?, self.first().time().await?);
         if time + CLOCK_SKEW_MAX < before || time > after + CLOCK_SKEW_MAX {
