@@ -372,6 +372,7 @@ def full(lab: Lab) -> None:
     expect(status_of(client, "PUT", "new", b"text") == 503, "a write to a full database")
     until("a deletion", lambda: status_of(client, "DELETE", "small-0") == 204, PATIENCE)
     lab.until_status(server, 1, "database third: the database has refused a write", "53100")
+    until("the failure in the list", lambda: "third has refused a write" in lab.command(["database", "list"])[1], PATIENCE)
     for number in range(12):
         statuses = [client.request("PUT", path)[0] for path in (f"/later-{number}", f"/later-{number}/file")]
         expect(statuses == [200, 200], f"a new bucket and its file: {statuses}")

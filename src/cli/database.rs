@@ -242,6 +242,7 @@ async fn id_of(store: &Store, bucket: &str) -> anyhow::Result<BucketId> {
 async fn list(store: &Store, databases: &Databases, json: bool) -> anyhow::Result<()> {
     let (summaries, mut warnings) = databases.probe().await?;
     let contents = store.engines().database_contents(&summaries).await?;
+    let mut failed_writes = store.engines().failed_writes().await?;
     warnings.extend(databases.unfinished_move());
     let unused =
         databases.configured().into_iter().filter(|name| summaries.iter().all(|used| used.name != *name));
@@ -250,9 +251,9 @@ async fn list(store: &Store, databases: &Databases, json: bool) -> anyhow::Resul
         let (content, answers) =
             (contents.get(&summary.number).copied().unwrap_or_default(), summary.state.failure.is_none());
         ListedDatabase {
+            failure: summary.state.failure.or_else(|| failed_writes.remove(&summary.name)),
             name: summary.name,
             primary: summary.state.primary.map(|(host, _)| host),
-            failure: summary.state.failure,
             reserved: !summary.is_balanced,
             share: summary.share,
             pinned: summary.pinned,

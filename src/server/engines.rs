@@ -92,6 +92,7 @@ pub(super) fn announce(
         parts: parts_url(config).to_owned(),
         databases: BTreeMap::new(),
         failed_jobs: BTreeMap::new(),
+        failed_writes: BTreeMap::new(),
         settings: shared_settings(config, root, store),
         has_webdav: config.webdav.address.is_some(),
     };

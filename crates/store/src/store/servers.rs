@@ -55,6 +55,9 @@ pub struct ServerDescription {
     /// The errors of the failing jobs that it runs for the deployment, by their names.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub failed_jobs: BTreeMap<String, String>,
+    /// The errors of its recent commits that have failed for lack of resources, by the names of their databases.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub failed_writes: BTreeMap<String, String>,
 }
 
 /// A server that has a row.
@@ -178,7 +181,9 @@ impl SharedEngineCalls<'_> {
         let delays = running(&servers).map(|server| server.reclaim_delay_seconds);
         shared_mode.set_delay_of_others(Duration::from_secs(delays.max().unwrap_or(0)));
         let failed_jobs = shared_mode.failed_jobs.lock().clone();
-        let description = ServerDescription { failed_jobs, ..description.clone() };
+        let summaries = self.databases().into_iter().flat_map(|databases| databases.summaries());
+        let failed_writes = summaries.filter_map(|it| Some((it.name, it.state.write_failure?))).collect();
+        let description = ServerDescription { failed_jobs, failed_writes, ..description.clone() };
         let position = serde_json::to_vec(&description)
             .map_err(|error| Error::internal("announce", error.to_string()))?;
         transaction.put(server_key(&id), &Cursor { position });
@@ -186,6 +191,19 @@ impl SharedEngineCalls<'_> {
         let description = Some(description);
         servers.push(KnownServer { id, description, last_seen: self.store.shared_time(), is_running: true });
         Ok(servers)
+    }
+
+    /// Returns why a database has recently refused a write of a running server, by the names of such databases.
+    pub async fn failed_writes(self) -> Result<BTreeMap<String, String>, Error> {
+        let servers = self.servers().await?;
+        let failures = running(&servers).flat_map(|server| {
+            server.failed_writes.iter().map(|(name, why)| {
+                let failure =
+                    format!("the database {name} has refused a write of the server {}: {why}", server.name);
+                (name.clone(), failure)
+            })
+        });
+        Ok(failures.collect())
     }
 
     /// Records the failure of a job that this server runs for the deployment, or its end. The next heartbeat tells the others.
