@@ -88,7 +88,7 @@ pub(super) fn run(args: &SiteArgs) -> anyhow::Result<()> {
             let mut site: SiteDocument = remote.change("PUT", "/admin/v1/site/standby", Some(&request))?;
             if url.starts_with("http://") {
                 say_aside!(
-                    "holdall: objects and the master key travel unencrypted to {url}; use https:// unless the network is private"
+                    "holdall: objects and metadata travel unencrypted to {url}; use https:// unless the network is private"
                 );
             }
             let mut obstacle = None;

@@ -64,7 +64,7 @@ pub(super) struct SiteMessage {
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum SiteRequest {
     /// Become the standby of the sender.
-    Join { stored_master_key: Vec<u8>, force: bool, own_history_until: Timestamp },
+    Join { wrapped_master_key: Vec<u8>, force: bool, own_history_until: Timestamp },
     /// Note that the sender is alive, and whether the standby has got all data once.
     Heartbeat { is_complete: bool, restored: Option<JobHold> },
     /// Make rows of identities and targets equal.

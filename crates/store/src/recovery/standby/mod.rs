@@ -16,6 +16,7 @@
 
 mod batch;
 mod compare;
+mod key_wrap;
 pub mod message;
 mod overtaking;
 mod receive;
@@ -114,8 +115,10 @@ impl Sites<'_> {
             return refuse(format!("this site has the standby {other}; remove it first"));
         }
         let stored = self.store.metadata.get::<Cursor>(&SystemRow::MasterKey.row()).await?;
+        let stored = stored.map(|row| row.record.position).unwrap_or_default();
+        let (root, entropy) = (&self.store.recovery_keys()?.root.secret, self.store.machine().entropy);
         let join = SiteRequest::Join {
-            stored_master_key: stored.map(|row| row.record.position).unwrap_or_default(),
+            wrapped_master_key: key_wrap::wrap(&stored, root, entropy.as_ref()),
             force,
             own_history_until: self.own_history_until().await?,
         };

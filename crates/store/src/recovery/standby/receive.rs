@@ -9,6 +9,7 @@ use futures_util::TryStreamExt as _;
 use futures_util::stream;
 
 use super::compare;
+use super::key_wrap;
 use super::message::BucketState;
 use super::message::KeyRows;
 use super::message::PROTOCOL;
@@ -85,9 +86,9 @@ impl Sites<'_> {
 
     async fn reply_to(self, message: SiteMessage) -> Result<SiteReply, RecoveryError> {
         let row = self.store.metadata.get::<SiteState>(&recovery::site()).await?;
-        if let SiteRequest::Join { stored_master_key, force, own_history_until } = &message.request {
+        if let SiteRequest::Join { wrapped_master_key, force, own_history_until } = &message.request {
             let primary = JoiningPrimary { term: message.term, own_history_until: *own_history_until };
-            return self.join(row, &message, primary, stored_master_key, *force).await;
+            return self.join(row, &message, primary, wrapped_master_key, *force).await;
         }
         let row = match row {
             Some(row) if row.record.term > message.term && row.record.master_key == message.master_key => {
@@ -159,7 +160,7 @@ impl Sites<'_> {
         row: Option<Stored<SiteState>>,
         message: &SiteMessage,
         joining: JoiningPrimary,
-        stored_master_key: &[u8],
+        wrapped_master_key: &[u8],
         force: bool,
     ) -> Result<SiteReply, RecoveryError> {
         let (keys, old) = (self.store.recovery_keys()?, row.as_ref().map(|row| &row.record));
@@ -190,9 +191,10 @@ impl Sites<'_> {
         }
         let mut transaction = Transaction::new();
         if !has_same_key {
-            (keys.can_open)(stored_master_key)
+            let stored = key_wrap::open(wrapped_master_key, &keys.root.secret)?;
+            (keys.can_open)(&stored)
                 .or_else(|why| refuse(format!("it needs the HOLDALL_MASTER_KEY of this site: {why}")))?;
-            transaction.put(SystemRow::MasterKey.row(), &Cursor { position: stored_master_key.to_vec() });
+            transaction.put(SystemRow::MasterKey.row(), &Cursor { position: stored.to_vec() });
         }
         transaction.delete(recovery::site_request());
         transaction.put(fence.row, &message.token);

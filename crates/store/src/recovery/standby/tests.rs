@@ -53,3 +53,12 @@ async fn only_a_forced_promotion_lets_a_retired_site_or_an_incomplete_standby_wr
         assert_eq!(fixture.store.sites().site_status().await.unwrap().unwrap().state.term, 2);
     }
 }
+
+#[test]
+fn the_master_key_travels_encrypted_with_the_root_secret() {
+    let (key, secret) = ([7; 32], |text: &str| crate::auth::Secret::new(text.to_owned()));
+    let wrapped = super::key_wrap::wrap(&key, &secret("root secret"), &crate::sys::entropy::seeded());
+    assert!(!wrapped.windows(key.len()).any(|part| part == key));
+    assert_eq!(*super::key_wrap::open(&wrapped, &secret("root secret")).unwrap(), key);
+    assert!(super::key_wrap::open(&wrapped, &secret("another secret")).is_err());
+}
