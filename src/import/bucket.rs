@@ -7,6 +7,8 @@ use super::server::RequestError;
 use super::server::Server;
 use super::server::persist;
 use super::setting_documents;
+use super::setting_documents::UNCOPIED;
+use super::setting_documents::is_in_use;
 use super::source::SourceBucket;
 use super::sources::Source;
 use holdall_core::policy::PolicyDocument;
@@ -28,6 +30,9 @@ const LAST: [&str; 3] = ["object-lock", "lifecycle", "notification"];
 
 /// Settings that a later import can remove. Versioning and Object Lock cannot be turned off.
 const REMOVABLE: [&str; 5] = ["tagging", "encryption", "cors", "lifecycle", "notification"];
+
+/// Reason in the sentence about a setting in [`UNCOPIED`].
+const NOT_COPIED: &str = "is not copied; set it here with an S3 client";
 
 /// Object Lock without a default retention.
 const LOCK_ONLY: &str =
@@ -95,12 +100,13 @@ impl SourceBucket {
                     .then(|| "prefixes without versions get versions here".to_owned()),
                 "notification" => Some("needs the same event targets here (docs/events.md)".to_owned()),
                 "replication" => Some("is not copied; use holdall replication add".to_owned()),
-                _ => None,
+                _ => UNCOPIED.contains(&setting).then(|| NOT_COPIED.to_owned()),
             }
         };
         let problem = |setting| reason(setting).map(|reason| format!("{name}: {setting}: {reason}"));
         ["versioning", "lifecycle", "encryption", "cors", "notification", "replication"]
             .into_iter()
+            .chain(UNCOPIED)
             .filter_map(problem)
             .collect()
     }
@@ -136,6 +142,11 @@ impl SourceBucket {
         }
         if self.setting("replication").is_some() && target.setting(name, "replication").await?.is_none() {
             missing.push(format!("{name}: replication: is not copied; use holdall replication add"));
+        }
+        for setting in UNCOPIED.into_iter().filter(|setting| self.setting(setting).is_some()) {
+            if !target.setting(name, setting).await?.is_some_and(|document| is_in_use(&document)) {
+                missing.push(format!("{name}: {setting}: {NOT_COPIED}"));
+            }
         }
         Ok(missing)
     }

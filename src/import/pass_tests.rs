@@ -33,7 +33,7 @@ fn listing(versions: &str) -> Answer {
     ok(&format!("<ListVersionsResult>{versions}</ListVersionsResult>"))
 }
 
-/// An S3 server with fixed answers, which calls itself MinIO. `answer` gets the method and the target of a request.
+/// An S3 server with fixed answers, which calls itself MinIO unless an answer has another name. `answer` gets the method and the target of a request.
 struct FakeServer {
     server: Rc<Server>,
     /// Heads of all requests, in lower case.
@@ -61,9 +61,10 @@ impl FakeServer {
                 let (status, headers, body) = answer(method, target);
                 let length = body.len();
                 let body = if method == "HEAD" { "" } else { &body };
+                let name = if headers.contains("server: ") { "" } else { "server: MinIO\r\n" };
                 write!(
                     stream,
-                    "HTTP/1.1 {status} X\r\nserver: MinIO\r\nconnection: close\r\n{headers}content-length: {length}\r\n\r\n{body}"
+                    "HTTP/1.1 {status} X\r\n{name}connection: close\r\n{headers}content-length: {length}\r\n\r\n{body}"
                 )
                 .unwrap();
             }
@@ -263,4 +264,29 @@ async fn a_setting_that_cannot_be_read_does_not_count_as_absent() {
         "{losses:?}"
     );
     assert!(source.warnings()[0].contains("quota"));
+}
+
+#[actix_rt::test]
+async fn settings_that_are_not_copied_are_named_if_they_are_in_use() {
+    let acl = |grantee: &str| {
+        ok(&format!(
+            "<AccessControlPolicy><Owner><ID>a</ID></Owner><AccessControlList><Grant><Grantee>{grantee}</Grantee></Grant>\
+             </AccessControlList></AccessControlPolicy>"
+        ))
+    };
+    let fake = FakeServer::start(move |method, target| match target {
+        _ if method == "HEAD" || target == "/" => (200, "server: Holdall\r\n".to_owned(), String::new()),
+        "/plain?acl=" => acl("<ID>a</ID>"),
+        "/plain?logging=" => ok("<BucketLoggingStatus/>"),
+        "/used?acl=" => acl("<URI>AllUsers</URI>"),
+        "/used?logging=" => ok("<BucketLoggingStatus><LoggingEnabled/></BucketLoggingStatus>"),
+        _ => (404, String::new(), String::new()),
+    });
+    let source = Source::Server(S3Source::connect(Rc::clone(&fake.server)).await.unwrap());
+    let buckets = source.named_buckets(&["plain".to_owned(), "used".to_owned()]).await.unwrap();
+    assert_eq!(buckets[0].problems(), [""; 0]);
+    let empty = FakeServer::start(|_, _| (404, String::new(), String::new()));
+    let missing = buckets[1].not_copied(&source, &empty.server).await.unwrap();
+    assert_eq!(missing, buckets[1].problems());
+    assert!(missing.len() == 2 && missing[0].starts_with("used: acl: ") && missing[1].contains("logging"));
 }

@@ -6,6 +6,8 @@ use super::server::Request;
 use super::server::RequestError;
 use super::server::Server;
 use super::server::retry;
+use super::setting_documents::UNCOPIED;
+use super::setting_documents::is_in_use;
 use super::source::SourceBucket;
 use holdall_core::s3::xml::read::parse;
 
@@ -109,8 +111,25 @@ impl S3Source {
         };
         if self.kind() != ServerKind::Minio {
             self.note_unknown(&name, "quota");
+            settings.extend(self.uncopied_settings(&name).await);
         }
         Ok(SourceBucket { name, settings, quota })
+    }
+
+    /// Returns the settings in [`UNCOPIED`] that a bucket uses. Many servers lack them and answer with any error, so a request is
+    /// not repeated, and its failure is only a warning.
+    async fn uncopied_settings(&self, bucket: &str) -> Vec<(String, Vec<u8>)> {
+        let mut used = Vec::new();
+        for setting in UNCOPIED {
+            match self.server.read(Request::new("GET", bucket, "").with(setting, "")).await {
+                Ok(document) if is_in_use(&document) => used.push((setting.to_owned(), document.to_vec())),
+                Err(error) if !error.has_status(404) && !self.lacks_feature(&error) => {
+                    self.warn(format!("{bucket}: {setting} is not copied, and cannot be read: {error}"));
+                }
+                _ => {}
+            }
+        }
+        used
     }
 
     /// Records a setting that cannot be read. It returns an error only if the server does not answer at all.

@@ -22,6 +22,25 @@ const ACTIONS: [&str; 7] = [
     "NoncurrentVersionTransition",
 ];
 
+/// Settings of a bucket that the import only names. They refer to accounts, buckets and addresses of the source.
+pub(super) const UNCOPIED: [&str; 4] = ["acl", "website", "logging", "inventory"];
+
+/// Returns whether the document of a setting in [`UNCOPIED`] differs from that of a new bucket.
+pub(super) fn is_in_use(document: &[u8]) -> bool {
+    let Ok(root) = parse(document) else { return false };
+    match root.name.as_str() {
+        "AccessControlPolicy" => {
+            let owner = root.child("Owner").and_then(|owner| owner.text_of("ID"));
+            let grants = root.child("AccessControlList").into_iter().flat_map(|list| list.all("Grant"));
+            grants.filter_map(|grant| grant.child("Grantee")).any(|grantee| grantee.text_of("ID") != owner)
+        }
+        "WebsiteConfiguration" => !root.children.is_empty(),
+        "BucketLoggingStatus" => root.child("LoggingEnabled").is_some(),
+        "ListInventoryConfigurationsResult" => root.child("InventoryConfiguration").is_some(),
+        _ => false,
+    }
+}
+
 /// Returns the lifecycle rules that work here. On MinIO, each transition names a tier on another server.
 pub(super) fn lifecycle_rules(document: &[u8], is_minio: bool) -> Reduced {
     let Ok(root) = parse(document) else { return (document.to_vec(), Vec::new()) };

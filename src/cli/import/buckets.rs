@@ -23,7 +23,7 @@ use holdall_front::api::admin::wire::Quota;
 
 /// Limits of an import from a server that is neither MinIO nor Holdall.
 const OTHER_SERVERS: [&str; 2] = [
-    "access control lists, websites, access logging and inventories are not read",
+    "access control lists of objects are not read",
     "a checksum of parts is lost if the source does not show the sizes of these parts",
 ];
 
