@@ -318,8 +318,9 @@ pub async fn register_with(
             login.home = Some(home::give(&mut user, quota));
         }
         login::put(transaction, &user.id, &login);
-        if *profile != UserProfile::default() {
-            super::people::profile::put(transaction, &user.name, profile);
+        let profile = UserProfile { has_chosen_name: invited.is_none(), ..profile.clone() };
+        if profile != UserProfile::default() {
+            super::people::profile::put(transaction, &user.name, &profile);
         }
         transaction.put(&user);
         Ok(())

@@ -19,9 +19,17 @@ pub struct UserProfile {
     pub language: String,
     pub awaits_approval: bool,
     pub second_factor: Option<SecondFactor>,
+    /// `true` if the person has chosen the name of the user, and no administrator.
+    pub has_chosen_name: bool,
 }
 
-impl Record for UserProfile {}
+impl Record for UserProfile {
+    const FORMAT: u8 = 2;
+
+    fn added_since(format: u8) -> usize {
+        usize::from(format < 2)
+    }
+}
 
 /// A secret for time-based one-time passwords, with recovery codes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -39,6 +39,7 @@ mod repeats;
 mod restrictions;
 mod revocation;
 mod revocation_model;
+mod setup_files;
 mod shares;
 mod sharing;
 mod side_effects;

@@ -149,7 +149,7 @@ pub(in crate::iam) async fn follow(
         (None, _) => {}
     }
     if let Some(new) = new {
-        put(transaction, new, &profile);
+        put(transaction, new, &UserProfile { has_chosen_name: false, ..profile });
     }
     Ok(())
 }

@@ -18,6 +18,7 @@ use crate::iam::entity::HasTags;
 use crate::iam::export;
 use crate::iam::group;
 use crate::iam::inline;
+use crate::iam::login_profile;
 use crate::iam::oidc_provider;
 use crate::iam::password_policy;
 use crate::iam::policy;
@@ -92,7 +93,10 @@ impl SetupRun<'_> {
     pub(super) async fn user(&mut self, wanted: &EntityEntry) -> Result<(), Error> {
         let (account, name) = (self.find_account(&wanted.account).await?.id, parse_name(&wanted.name)?);
         let current = match existing(user::get(&self.call("iam:GetUser", account)?, &name).await)? {
-            Some(current) => current,
+            Some(current) => {
+                self.refuse_namesake((account, &name), &current, wanted).await?;
+                current
+            }
             None => {
                 let new = user::CreateUserInput {
                     path: parse_path(wanted.path.as_deref())?,
@@ -127,6 +131,30 @@ impl SetupRun<'_> {
             self.add_change("user", &wanted.name, "sign-in set");
         }
         Ok(())
+    }
+
+    /// Refuses a user who has chosen the name of an entry, unless the entry means this person. The name of a home has a part of
+    /// the unique id, so it tells them apart. For a user without a home, the entry must give nothing new.
+    async fn refuse_namesake(
+        &self,
+        (account, name): (AccountId, &Name),
+        user: &records::User,
+        wanted: &EntityEntry,
+    ) -> Result<(), Error> {
+        if !self.service.iam().profile(account, name).await?.has_chosen_name {
+            return Ok(());
+        }
+        let home = login_profile::overview(&self.call("iam:GetLoginProfile", account)?, name).await?.home;
+        let remedy = match home {
+            Some(home) if wanted.home.as_ref() == Some(&home.bucket) => return Ok(()),
+            Some(home) => format!("add home = {:?} to the entry", home.bucket),
+            None if gives_nothing_new(account, wanted, user) => return Ok(()),
+            None => "give the permissions with the console or with IAM first".to_owned(),
+        };
+        let message = format!(
+            "A person has registered the name {name}. If the file means this person, {remedy}. Otherwise rename or delete that user."
+        );
+        Err(Error::with(ErrorCode::EntityAlreadyExists, message))
     }
 
     pub(super) async fn role(&mut self, wanted: &EntityEntry) -> Result<(), Error> {
@@ -266,4 +294,12 @@ impl SetupRun<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns whether a user has all groups, policies and tags of an entry already.
+fn gives_nothing_new(account: AccountId, wanted: &EntityEntry, user: &records::User) -> bool {
+    wanted.groups.iter().all(|group| user.groups.iter().any(|own| own.eq_ignore_ascii_case(group)))
+        && wanted.policies.iter().all(|text| user.policies.attached.contains(&policy::arn_of(account, text)))
+        && wanted.inline_policies.iter().all(|(name, text)| user.policies.inline.get(name) == Some(text))
+        && wanted.tags.clone().into_iter().all(|tag| user.tags.contains(&tag))
 }

@@ -301,3 +301,9 @@ fn external_users() {
     };
     assert_row(&row, 1, "02 'al' 04 'AIDA' 03 'idp' 01 01 'c' 01 'd' 01 01 'p' 01");
 }
+
+#[test]
+fn profiles() {
+    let profile = UserProfile { language: "zh".to_owned(), has_chosen_name: true, ..UserProfile::default() };
+    assert_row(&profile, 2, "00 00 00 02 'zh' 00 00 01");
+}

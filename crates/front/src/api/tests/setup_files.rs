@@ -1,0 +1,51 @@
+//! A setup file gives access only to the people and keys that it means.
+
+use serde_json::Value;
+use serde_json::json;
+
+use super::Server;
+use super::actors::PASSWORD;
+use super::actors::signed_in;
+use crate::ops::setup;
+use crate::s3::error::Error;
+use crate::s3::error_code::ErrorCode;
+
+impl Server {
+    async fn apply(&self, file: Value) -> Result<Vec<String>, Error> {
+        let (operator, file) =
+            (self.service.operator("ApplySetup", None), serde_json::from_value(file).unwrap());
+        Box::pin(setup::apply_file(&self.service, &operator, &file)).await
+    }
+}
+
+fn reader(name: &str, home: &Value) -> Value {
+    json!({ "user": [{ "name": name, "policies": ["AmazonS3ReadOnlyAccess"], "home": home }] })
+}
+
+#[actix_rt::test]
+async fn a_person_who_has_chosen_a_name_does_not_get_the_policies_of_its_entry() {
+    let server = Server::with_file().await;
+    let joined = server.join(&json!({ "home": true, "quota": 1000 }), "backup").await;
+    let stranger = signed_in(&joined).unwrap();
+    for home in [Value::Null, json!("home-of-another")] {
+        let refusal = server.apply(reader("Backup", &home)).await.unwrap_err();
+        assert_eq!(refusal.code, ErrorCode::EntityAlreadyExists, "{home}");
+    }
+    assert!(!server.reads(&stranger).await);
+    server.apply(reader("backup", &joined.1["home"])).await.unwrap();
+    assert!(server.reads(&stranger).await, "the home identifies the person");
+}
+
+#[actix_rt::test]
+async fn an_entry_applies_to_a_name_that_an_administrator_has_chosen() {
+    let server = Server::with_file().await;
+    server.join(&json!({ "home": false, "name": "ann" }), "ann").await;
+    server.join(&json!({ "home": false }), "bob").await;
+    assert!(server.apply(reader("bob", &Value::Null)).await.is_err());
+    server.apply(json!({ "user": [{ "name": "bob" }] })).await.unwrap();
+    server.administer("UpdateUser", &[("UserName", "bob"), ("NewUserName", "robert")]).await;
+    for name in ["ann", "robert"] {
+        server.apply(reader(name, &Value::Null)).await.unwrap();
+        assert!(server.reads(&server.password_session(name, PASSWORD).await.unwrap()).await, "{name}");
+    }
+}
