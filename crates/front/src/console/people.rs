@@ -128,7 +128,7 @@ struct InvitationCode {
 /// Returns what the invited person needs to know. This does not use up the invitation.
 pub async fn read_invitation(call: &Call<'_>) -> Result<Reply, Error> {
     let InvitationCode { code } = call.document()?;
-    let invitation = invitation::read(call.service.iam(), &code).await?;
+    let invitation = invitation::read_usable(call.service.iam(), &code).await?;
     Ok(reply(&json!({ "name": invitation.name, "expires": iso(invitation.expires) })))
 }
 

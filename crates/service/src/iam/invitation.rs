@@ -2,7 +2,7 @@
 //! digest.
 //!
 //! A caller who may create a user with everything that an invitation gives may also create the invitation. It ends with the
-//! credentials of that caller, and with the groups and policies that it gives. To read an invitation
+//! credentials and these permissions of that caller, and with the groups and policies that it gives. To read an invitation
 //! does not use it up, because mail programs open links before people do.
 //!
 //! A new user, its password, its groups and policies, and the claim to a home folder are one transaction, which also deletes
@@ -41,6 +41,7 @@ use crate::store::records::Group;
 use crate::store::records::Invitation;
 use crate::store::records::Login;
 use crate::store::records::ManagedPolicy;
+use crate::store::records::TaskOrigin;
 use crate::store::records::User;
 use crate::store::records::UserProfile;
 use crate::sys::timer;
@@ -100,6 +101,10 @@ pub async fn create(call: &IamContext<'_>, input: &InvitationInput) -> Result<(S
         return Err(Error::with(ErrorCode::ValidationError, "An invitation is valid for 1 to 90 days."));
     }
     let lineage = authorize_gifts(call, input).await?;
+    // The row has no session, so permissions that depend on its claims or tags cannot be checked again.
+    let creator = call.service.task_origin(call.context, call.caller);
+    let is_checked = creator.checks_policies && Box::pin(may_give(call.service, &creator, input)).await?;
+    let creator = is_checked.then(|| Box::new(creator));
     let code = format!("{}{}", call.account, id::secret(call.service.entropy.as_ref()));
     call.change(async |transaction| {
         authorize(transaction, input.name.as_ref())?;
@@ -130,7 +135,9 @@ pub async fn create(call: &IamContext<'_>, input: &InvitationInput) -> Result<(S
         let id = id::of_secret(&code);
         transaction.put_row(identity_keys::invitation(call.account, &id), &invitation);
         let state = identity_keys::invitation_state(call.account, &id);
-        transaction.edit_state(state, |state| state.lineage = lineage.clone()).await?;
+        transaction
+            .edit_state(state, |state| (state.lineage, state.creator) = (lineage.clone(), creator.clone()))
+            .await?;
         Ok((code.clone(), invitation))
     })
     .await
@@ -184,6 +191,36 @@ async fn authorize_gifts(call: &IamContext<'_>, input: &InvitationInput) -> Resu
     Ok(lineage)
 }
 
+/// Returns whether the creator of an invitation could create it now, from the same address.
+async fn may_give(
+    service: &IamService,
+    creator: &TaskOrigin,
+    input: &InvitationInput,
+) -> Result<bool, Error> {
+    let Some((identity, permissions)) = service.load_task_origin(creator).await? else { return Ok(false) };
+    let context = RequestContext {
+        identity: &identity,
+        permissions: &permissions,
+        is_secure: creator.is_secure,
+        ..service.operator("CheckInvitation", creator.address)
+    };
+    match authorize_gifts(&IamContext::new(service, &context, "iam:CreateUser")?, input).await {
+        Err(error) if matches!(error.code, ErrorCode::AccessDenied | ErrorCode::NoSuchEntity) => Ok(false),
+        outcome => outcome.map(|_| true),
+    }
+}
+
+/// Returns the input that an invitation was created with.
+fn input_of(invitation: &Invitation) -> InvitationInput {
+    InvitationInput {
+        name: invitation.name.as_deref().and_then(|name| Name::new(name, Name::SHORT)),
+        validity: invitation.expires.since(invitation.created),
+        groups: invitation.groups.iter().filter_map(|name| Name::existing(name, Name::LONG)).collect(),
+        policies: invitation.policies.clone(),
+        home: invitation.has_home.then_some(invitation.quota),
+    }
+}
+
 /// Deletes the rows of an invitation.
 fn remove(transaction: &mut IamTransaction<'_>, id: &str) {
     transaction.delete(identity_keys::invitation(transaction.call.account, id));
@@ -220,12 +257,23 @@ pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
     .await
 }
 
-/// Returns the invitation with this code, for the person who has the link.
+/// Returns the invitation with this code, unless it has ended. It does not evaluate the policies of the creator, because
+/// its future is `Send` in the released interface.
 pub async fn read(service: &IamService, code: &str) -> Result<Invitation, Error> {
     let invitation = service.record(&identity_key(code)?).await?;
-    let state = identity_keys::invitation_state(account_of(code).ok_or_else(ended)?, &id::of_secret(code));
-    let invitation = if service.has_ended(&state).await? { None } else { invitation };
+    let invitation = if service.has_ended(&state_key(code)?).await? { None } else { invitation };
     invitation.filter(|found: &Invitation| found.expires > service.clock.now()).ok_or_else(ended)
+}
+
+/// Returns the invitation with this code if it can be used now, for the person who has the link.
+pub async fn read_usable(service: &IamService, code: &str) -> Result<Invitation, Error> {
+    let invitation = read(service, code).await?;
+    match service.credential_state(&state_key(code)?).await?.creator {
+        Some(creator) if !Box::pin(may_give(service, &creator, &input_of(&invitation))).await? => {
+            Err(ended())
+        }
+        _ => Ok(invitation),
+    }
 }
 
 fn ended() -> Error {
@@ -263,7 +311,7 @@ pub async fn register_with(
     profile: &UserProfile,
 ) -> Result<(AccountId, Name, Vec<u8>), Error> {
     let invitation = match input.code {
-        Some(code) => Some((code, read(service, code).await?)),
+        Some(code) => Some((code, read_usable(service, code).await?)),
         None => None,
     };
     let invited = invitation.as_ref().and_then(|(_, invitation)| invitation.name.as_deref());
@@ -364,6 +412,11 @@ async fn give(
 fn identity_key(code: &str) -> Result<crate::store::RowKey, Error> {
     let account = account_of(code).ok_or_else(ended)?;
     Ok(identity_keys::invitation(account, &id::of_secret(code)))
+}
+
+fn state_key(code: &str) -> Result<crate::store::RowKey, Error> {
+    let account = account_of(code).ok_or_else(ended)?;
+    Ok(identity_keys::invitation_state(account, &id::of_secret(code)))
 }
 
 fn account_of(code: &str) -> Option<AccountId> {

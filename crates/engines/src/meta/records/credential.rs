@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::Configuration;
 use super::Record;
+use super::TaskOrigin;
 use crate::base::Lineage;
 use crate::base::Timestamp;
 
@@ -19,9 +20,17 @@ pub struct CredentialState {
     pub generation: u32,
     /// Time at which this was last done. Sessions of format 3 have no generation, and end if they are older.
     pub changed: Option<Timestamp>,
+    /// The creator of an invitation, whose policies must go on allowing all that it gives.
+    pub creator: Option<Box<TaskOrigin>>,
 }
 
-impl Record for CredentialState {}
+impl Record for CredentialState {
+    const FORMAT: u8 = 2;
+
+    fn added_since(format: u8) -> usize {
+        usize::from(format < 2)
+    }
+}
 
 /// Last answer of an LDAP directory or an OpenID Connect provider about a person who has a user in the main account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

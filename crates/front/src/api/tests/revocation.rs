@@ -222,6 +222,30 @@ async fn an_invitation_ends_with_its_creator() {
 }
 
 #[actix_rt::test]
+async fn an_invitation_gives_nothing_that_its_creator_may_no_longer_give() {
+    let server = Server::new();
+    server.administer("CreateGroup", &[("GroupName", "admins")]).await;
+    let clerk = server.person("clerk", &[statement("Allow", "iam:*", "*")], "first-secret").await;
+    let invite = async |groups: &[&str]| {
+        let invitation = json!({ "home": false, "groups": groups });
+        server.api(Some(&clerk), "POST", "invitations", &invitation).await.1["code"].clone()
+    };
+    let (wide, plain) = (invite(&["admins"]).await, invite(&[]).await);
+    assert_eq!(server.api(None, "POST", "invitation", &json!({ "code": wide })).await.0, 200);
+    let denial = super::actors::policy(&[statement("Deny", "iam:AddUserToGroup", "*")]);
+    server
+        .administer(
+            "PutUserPolicy",
+            &[("UserName", "clerk"), ("PolicyName", "less"), ("PolicyDocument", &denial)],
+        )
+        .await;
+    for (code, status) in [(wide, 404), (plain, 200)] {
+        let registration = json!({ "code": code, "name": "ann", "password": PASSWORD });
+        assert_eq!(server.api(None, "POST", "register", &registration).await.0, status);
+    }
+}
+
+#[actix_rt::test]
 async fn a_listener_hears_nothing_after_its_secret_was_changed() {
     let server = Server::with_bucket().await;
     server.person("lisa", &[statement("Allow", "s3:ListenBucketNotification", "*")], "first-secret").await;

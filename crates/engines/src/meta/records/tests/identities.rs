@@ -290,6 +290,11 @@ fn uses_of_share_links() {
 }
 
 #[test]
+fn credential_states() {
+    assert_row(&CredentialState { generation: 3, ..CredentialState::default() }, 2, "00 00 03 00 00");
+}
+
+#[test]
 fn external_users() {
     let row = crate::meta::records::ExternalUser {
         user: "al".to_owned(),
