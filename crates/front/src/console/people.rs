@@ -10,6 +10,7 @@ use serde_json::json;
 use super::calls::Call;
 use super::calls::json as reply;
 use super::sessions;
+use super::share_links::present;
 use super::site::MailKind;
 use crate::auth::Secret;
 use crate::http::reply::Reply;
@@ -45,6 +46,7 @@ pub(super) fn name(text: &str, longest: usize) -> Result<Name, Error> {
 /// Document of a new invitation.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
+#[expect(clippy::option_option, reason = "a missing field differs from `null`")]
 struct NewInvitation {
     name: Option<String>,
     days: Option<u32>,
@@ -54,22 +56,24 @@ struct NewInvitation {
     policies: Vec<String>,
     /// `true` if the user gets a home folder.
     home: bool,
-    /// Quota of the home folder in bytes.
-    quota: Option<u64>,
+    /// Quota of the home folder in bytes; `null` for none. Without this field, `console.home_quota` applies.
+    #[serde(default, deserialize_with = "present")]
+    quota: Option<Option<u64>>,
 }
 
 /// Creates an invitation.
 pub async fn invite(call: &Call<'_>) -> Result<Reply, Error> {
     let new: NewInvitation = call.document()?;
+    let quota = new.quota.unwrap_or(call.settings.home_quota);
     let input = InvitationInput {
         name: new.name.as_deref().map(|text| name(text, Name::SHORT)).transpose()?,
         validity: Duration::from_secs(u64::from(new.days.unwrap_or(DAYS)) * 24 * 60 * 60),
         groups: new.groups.iter().map(|text| name(text, Name::LONG)).collect::<Result<_, _>>()?,
         policies: new.policies,
-        home: new.home.then_some(new.quota),
+        home: new.home.then_some(quota),
     };
     if new.home {
-        authorize_new_home(call, new.quota)?;
+        authorize_new_home(call, quota)?;
     }
     let (code, invitation) = invitation::create(&call.iam("iam:CreateUser")?, &input).await?;
     Ok(reply(&json!({ "code": code, "expires": iso(invitation.expires) })))

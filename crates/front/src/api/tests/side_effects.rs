@@ -162,3 +162,16 @@ async fn a_new_home_is_no_way_round_a_deny_of_quotas_or_buckets() {
         }
     }
 }
+
+#[actix_rt::test]
+async fn an_invitation_that_names_no_quota_has_the_default() {
+    let default = json!(crate::config::Console::default().home_quota);
+    for (invitation, quota) in
+        [(json!({ "home": true }), default), (json!({ "home": true, "quota": null }), json!(null))]
+    {
+        let (server, root) = (Server::new(), super::sharing::root());
+        assert_eq!(server.api(Some(&root), "POST", "invitations", &invitation).await.0, 200);
+        let (_, listed) = server.api(Some(&root), "GET", "invitations", &json!(null)).await;
+        assert_eq!(listed[0]["quota"], quota, "{invitation}");
+    }
+}
