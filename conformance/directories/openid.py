@@ -223,6 +223,16 @@ def policies_by_name(company: Company) -> None:
     true("its issuer is not" in refusal(assume, site, company.provider.token(policy="red", iss="https://other")), "another issuer")
 
 
+@check("a narrowed policy with the name of a built-in one cannot be deleted")
+def narrowed_built_in(company: Company) -> None:
+    iam = company.site.client("iam")
+    arn = iam.create_policy(PolicyName="writeonly", PolicyDocument=policy(allow("red")))["Policy"]["Arn"]
+    with unittest.TestCase().assertRaisesRegex(Exception, "DeleteConflict"):
+        iam.delete_policy(PolicyArn=arn)
+    keys = assume(company.site, company.provider.token(sub="narrowed", policy="writeonly"))
+    equal(company.site.writable(keys, "red", "blue"), ["red"])
+
+
 @check("MinIO gives the same people the same rights")
 def like_minio(company: Company) -> None:
     provider = Provider()

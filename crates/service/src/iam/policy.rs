@@ -129,6 +129,7 @@ pub async fn get(call: &IamContext<'_>, arn: &str) -> Result<(AttachablePolicy, 
 pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     call.change(async |transaction| {
         let policy: ManagedPolicy = transaction.find(name).await?;
+        refuse_built_in(call, &policy)?;
         if policy.versions.len() > 1 {
             let message = "This policy has more than one version. Before you delete a policy, you must delete the policy's \
                            versions. The default version is deleted with the policy.";
@@ -149,6 +150,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
 pub async fn delete_with_versions(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     call.change(async |transaction| {
         let policy: ManagedPolicy = transaction.find(name).await?;
+        refuse_built_in(call, &policy)?;
         if policy.versions.len() > 1 {
             transaction.does("iam:DeletePolicyVersion")?;
         }
@@ -163,6 +165,18 @@ pub async fn delete_with_versions(call: &IamContext<'_>, name: &Name) -> Result<
         Ok(())
     })
     .await
+}
+
+/// Refuses to delete a policy in whose place the people of a provider would get a built-in one, which can allow more.
+fn refuse_built_in(call: &IamContext<'_>, policy: &ManagedPolicy) -> Result<(), Error> {
+    if call.account != AccountId::MAIN || !call.service.has_built_in_policy(&policy.name) {
+        return Ok(());
+    }
+    let message = format!(
+        "People of OpenID Connect would get the built-in policy {} instead. Change its document to take permissions away.",
+        policy.name
+    );
+    Err(Error::with(ErrorCode::DeleteConflict, message))
 }
 
 /// Filter of ListPolicies.

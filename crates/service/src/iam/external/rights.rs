@@ -142,6 +142,11 @@ impl IamService {
         Ok(policies)
     }
 
+    /// Returns whether a provider can give a built-in policy with this name.
+    pub(in crate::iam) fn has_built_in_policy(&self, name: &str) -> bool {
+        !self.sources.providers.is_empty() && self.sources.built_in.contains_key(name)
+    }
+
     /// Adds the policy that has exactly this name. Returns `false` if there is none.
     pub(super) async fn add_named_policy(
         &self,
