@@ -67,6 +67,7 @@ mod provider_keys;
 mod request_context;
 pub mod role;
 pub mod session;
+pub(crate) mod setup_key;
 mod share;
 pub mod share_link;
 pub mod sign_in;

@@ -6,6 +6,7 @@ use serde_json::json;
 use super::Server;
 use super::actors::PASSWORD;
 use super::actors::signed_in;
+use super::sharing::caller;
 use crate::ops::setup;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
@@ -48,4 +49,23 @@ async fn an_entry_applies_to_a_name_that_an_administrator_has_chosen() {
         server.apply(reader(name, &Value::Null)).await.unwrap();
         assert!(server.reads(&server.password_session(name, PASSWORD).await.unwrap()).await, "{name}");
     }
+}
+
+#[actix_rt::test]
+async fn a_revoked_key_comes_back_only_with_a_new_secret_or_a_new_user() {
+    let server = Server::with_file().await;
+    let works_after = async |secret: &str| {
+        let mut file = reader("ann", &Value::Null);
+        file["key"] = json!([{ "user": "ann", "access_key": "ANN", "secret_key": secret }]);
+        server.apply(file).await.unwrap();
+        server.reads(&caller("ANN", secret, None)).await
+    };
+    assert!(works_after("first-secret").await && works_after("first-secret").await);
+    server.administer("DeleteAccessKey", &[("UserName", "ann"), ("AccessKeyId", "ANN")]).await;
+    assert!(!works_after("first-secret").await, "a deleted key");
+    assert!(works_after("second-secret").await);
+    let replaced = server.set_secret("ann", "ANN", "third-secret").await;
+    assert!(!works_after("second-secret").await && server.reads(&replaced).await, "a replaced secret");
+    server.remove_person("ann").await;
+    assert!(works_after("second-secret").await, "the file restores a deleted user as a whole");
 }

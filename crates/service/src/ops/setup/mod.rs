@@ -8,6 +8,7 @@ mod entities;
 
 use crate::auth::Secret;
 use crate::base::AccountId;
+use crate::base::Timestamp;
 use crate::config::setup;
 use crate::config::setup::Setup;
 use crate::config::setup_file::SetupFile;
@@ -19,6 +20,7 @@ use crate::iam::access_key::TargetUser;
 use crate::iam::account;
 use crate::iam::policy;
 use crate::iam::policy_version;
+use crate::iam::setup_key::SetupKey;
 use crate::ops::Error;
 use crate::ops::RequestContext;
 use crate::ops::Service;
@@ -27,6 +29,9 @@ use crate::s3::date;
 use crate::s3::error::existing;
 use crate::s3::error_code::ErrorCode;
 use crate::store::records;
+
+/// Action in the audit log for the record of a key that the file has applied.
+const RECORD_KEY: &str = "holdall:RecordSetupKey";
 
 /// Applies a setup file with the permissions of the operator. Returns one line of text for each change.
 pub async fn apply(
@@ -173,10 +178,32 @@ impl<'a> SetupRun<'a> {
         }
         // An existing key is deleted only if its replacement is valid.
         access_key::check_import(&call, id, &secret)?;
+        let key = SetupKey { owner: &owner, id, secret: &secret };
+        if key.is_revoked(&call).await? {
+            self.add_change("key", id, "not used, because this secret was revoked; give the key a new one");
+            return Ok(());
+        }
+        self.put_key(account, &key, wanted, expires).await?;
+        // A server with full disks must start.
+        if let Err(error) = key.set_applied(&self.call(RECORD_KEY, account)?, true).await {
+            tracing::warn!(id, %error, "a key of the setup file was not recorded; the next run tries again");
+        }
+        self.key_state(account, &owner, wanted).await
+    }
+
+    /// Creates a key, or replaces one that has another secret or policy.
+    async fn put_key(
+        &mut self,
+        account: AccountId,
+        key: &SetupKey<'_>,
+        wanted: &setup::Key,
+        expires: Option<Timestamp>,
+    ) -> Result<(), Error> {
+        let (SetupKey { owner, id, secret }, call) = (*key, self.call("iam:GetAccessKey", account)?);
         let current = existing(access_key::owner(&call, id).await)?;
         let change = if current.is_some() { "updated" } else { "created" };
         if let Some(current) = current {
-            let is_same_owner = match (&current.1, &owner) {
+            let is_same_owner = match (&current.1, owner) {
                 (TargetUser::User(current), TargetUser::User(wanted)) => current.eq_ignore_ascii_case(wanted),
                 (current, wanted) => current == wanted,
             };
@@ -184,21 +211,23 @@ impl<'a> SetupRun<'a> {
                 let message = format!("The access key {id} belongs to another user or account.");
                 return Err(Error::with(ErrorCode::EntityAlreadyExists, message));
             }
-            if access_key::matches(&call, id, &secret, wanted.policy.as_ref()).await? {
-                return self.key_state(account, &owner, wanted).await;
+            if access_key::matches(&call, id, secret, wanted.policy.as_ref()).await? {
+                return Ok(());
             }
-            access_key::delete(&self.call("iam:DeleteAccessKey", account)?, &owner, id).await?;
+            // Otherwise a run that stops after the deletion would leave a key that counts as revoked.
+            key.set_applied(&self.call(RECORD_KEY, account)?, false).await?;
+            access_key::delete(&self.call("iam:DeleteAccessKey", account)?, owner, id).await?;
         }
         let new = access_key::CreateAccessKeyInput {
-            given: Some((id.clone(), secret)),
+            given: Some((id.to_owned(), secret.clone())),
             policy: wanted.policy.clone(),
             name: wanted.name.clone(),
             description: wanted.description.clone(),
             expires,
         };
-        access_key::create(&self.call("iam:CreateAccessKey", account)?, &owner, &new).await?;
+        access_key::create(&self.call("iam:CreateAccessKey", account)?, owner, &new).await?;
         self.add_change("key", id, change);
-        self.key_state(account, &owner, wanted).await
+        Ok(())
     }
 
     /// Activates or deactivates a key, if the file says so.

@@ -1,0 +1,73 @@
+//! Remembers which secret a setup file has given to an access key, so that the file does not bring back a revoked key.
+
+use super::Error;
+use super::access_key::TargetUser;
+use super::context::IamContext;
+use crate::auth::Secret;
+use crate::store::RowKey;
+use crate::store::identity_keys;
+use crate::store::records::AccessKey;
+use crate::store::records::Account;
+use crate::store::records::ImportOrigin;
+use crate::store::records::User;
+
+/// An access key as a setup file describes it. The calls are those of the operator.
+#[derive(Clone, Copy)]
+pub(crate) struct SetupKey<'a> {
+    pub(crate) owner: &'a TargetUser,
+    pub(crate) id: &'a str,
+    pub(crate) secret: &'a Secret,
+}
+
+impl SetupKey<'_> {
+    /// Returns whether a setup file has applied this key before, and it was deleted or got another secret since.
+    pub(crate) async fn is_revoked(&self, call: &IamContext<'_>) -> Result<bool, Error> {
+        let service = call.service;
+        if service.record::<ImportOrigin>(&self.row()).await? != Some(self.origin(call).await?) {
+            return Ok(false);
+        }
+        match service.record::<AccessKey>(&identity_keys::access_key(self.id)).await? {
+            Some(key) => Ok(!service.decrypt_secret(self.id, &key.secret)?.matches(self.secret)),
+            None => Ok(true),
+        }
+    }
+
+    /// Records that the key has the secret of the file, or forgets it.
+    pub(crate) async fn set_applied(&self, call: &IamContext<'_>, is_applied: bool) -> Result<(), Error> {
+        let wanted = is_applied.then_some(self.origin(call).await?);
+        call.change(async |transaction| {
+            transaction.may_only_read = true;
+            transaction.authorize(format!("arn:aws:iam::{}:access-key/{}", call.account, self.id))?;
+            if transaction.read::<ImportOrigin>(self.row()).await? != wanted {
+                match &wanted {
+                    Some(origin) => transaction.put_row(self.row(), origin),
+                    None => transaction.delete(self.row()),
+                }
+            }
+            Ok(())
+        })
+        .await
+    }
+
+    fn row(&self) -> RowKey {
+        identity_keys::import_origin("setup-key", self.id)
+    }
+
+    /// Returns the record of the key. It names the owner by its unique id, so a file restores a deleted user with its keys.
+    async fn origin(&self, call: &IamContext<'_>) -> Result<ImportOrigin, Error> {
+        let (service, account) = (call.service, call.account);
+        let owner = match self.owner {
+            TargetUser::User(name) => service.entity::<User>(account, name).await?.map(|user| user.id),
+            TargetUser::Root => {
+                let found = service.record::<Account>(&identity_keys::account(account)).await?;
+                found.map(|account| account.created.as_millis().to_string())
+            }
+        };
+        Ok(ImportOrigin {
+            id: owner.unwrap_or_default(),
+            source: String::new(),
+            entry: format!("{:016x}", service.root.master_key.fingerprint(self.secret.expose())),
+            state: String::new(),
+        })
+    }
+}
