@@ -47,6 +47,18 @@ Examples:
         #[arg(long = "policy", value_name = "POLICY")]
         policies: Vec<String>,
     },
+    /// Revoke all credentials of a user after a leak, and keep the user
+    #[command(after_help = "\
+The keys, sessions, password, e-mail address, second factor, app passwords, links, shares and
+invitations of the user end. Its policies, groups and files stay. Afterwards, create a new key or
+set a new password.
+
+Examples:
+  holdall user revoke alice")]
+    Revoke {
+        /// Name of the user
+        name: String,
+    },
     /// Delete a user
     #[command(after_help = "Examples:\n  holdall user delete backup\n  holdall user delete backup --force")]
     Delete {
@@ -76,6 +88,14 @@ pub(super) fn run(args: &UserArgs) -> anyhow::Result<()> {
             let user: User = remote.change("POST", &format!("/admin/v1/users?{account}"), Some(&new))?;
             let hint = format!("Use `holdall key create --user {name}` to create a key.");
             args.remote.print(&user, format!("Created the user {}. {hint}", user.arn))
+        }
+        Command::Revoke { name } => {
+            remote.delete(
+                &format!("/admin/v1/users/{}", encoded(name)),
+                &format!("{account}&only_access=true"),
+            )?;
+            say!("Revoked all credentials, links, shares and invitations of the user {name}.");
+            Ok(())
         }
         Command::Delete { name, force } => {
             remote

@@ -33,6 +33,7 @@ use super::transaction::IamTransaction;
 use super::user;
 use crate::auth::Secret;
 use crate::base::AccountId;
+use crate::base::CredentialSource;
 use crate::base::EntityKind;
 use crate::base::Lineage;
 use crate::s3::error_code::ErrorCode;
@@ -225,6 +226,27 @@ fn input_of(invitation: &Invitation) -> InvitationInput {
 fn remove(transaction: &mut IamTransaction<'_>, id: &str) {
     transaction.delete(identity_keys::invitation(transaction.call.account, id));
     transaction.delete(identity_keys::invitation_state(transaction.call.account, id));
+}
+
+/// Deletes the invitations that derive from the user with this unique id and this ARN.
+pub(super) async fn delete_all(
+    transaction: &mut IamTransaction<'_>,
+    user_id: &str,
+    user_arn: &str,
+) -> Result<(), Error> {
+    let (service, account) = (transaction.call.service, transaction.call.account);
+    let is_user =
+        |source: &CredentialSource| matches!(source, CredentialSource::Entity { id, .. } if id == user_id);
+    for (key, invitation) in
+        transaction.scan::<Invitation>(identity_keys::invitations(account), INVITATIONS_MAX).await?
+    {
+        let id = identity_keys::names(&key).concat();
+        let state = service.credential_state(&identity_keys::invitation_state(account, &id)).await?;
+        if invitation.creator == user_arn || state.lineage.sources.iter().any(is_user) {
+            remove(transaction, &id);
+        }
+    }
+    Ok(())
 }
 
 /// Lists the invitations that have not ended, for callers who may list users.

@@ -223,7 +223,7 @@ async fn check_reuse(
 const REMEMBERED_MAX: usize = 24;
 
 /// Replaces the password of a login, and ends its sessions.
-fn replace(login: &mut Login, hash: &[u8], now: Timestamp) {
+pub(super) fn replace(login: &mut Login, hash: &[u8], now: Timestamp) {
     let Some(password) = &mut login.password else { return };
     let old = std::mem::replace(&mut password.hash, hash.to_vec());
     password.previous.insert(0, old);

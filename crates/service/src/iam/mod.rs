@@ -65,6 +65,7 @@ pub mod policy_version;
 mod principal_ids;
 mod provider_keys;
 mod request_context;
+pub mod revocation;
 pub mod role;
 pub mod session;
 pub(crate) mod setup_key;

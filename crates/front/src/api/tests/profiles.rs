@@ -161,3 +161,45 @@ async fn a_profile_follows_a_rename_and_is_not_inherited_with_the_name() {
     }
     assert_eq!(server.found_users("").await, ["ada", "eve"]);
 }
+
+#[actix_rt::test]
+async fn one_revocation_ends_all_that_an_intruder_can_have() {
+    use crate::iam::revocation;
+    let server = Server::new();
+    let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    server
+        .administer(
+            "AttachUserPolicy",
+            &[("UserName", "ada"), ("PolicyArn", "arn:aws:iam::aws:policy/IAMFullAccess")],
+        )
+        .await;
+    ada.put(&["work/a"]).await;
+    ada.call("PUT", "shares", json!({ "key": "work/", "name": "bob", "access": "read" })).await;
+    let link =
+        server.share(&ada.caller, json!({ "bucket": ada.home, "key": "work/a", "access": "read" })).await;
+    let (_, invited) = server.api(Some(&ada.caller), "POST", "invitations", &json!({ "home": false })).await;
+    let key = server.add_key("ada", Default::default()).await;
+    let works = async || {
+        [
+            bob.s3("GET", (&ada.home, "work/a"), "").await.0,
+            server.visit(&link).await.0,
+            server.api(None, "POST", "invitation", &json!({ "code": invited["code"] })).await.0,
+            server.act(&key, "GetCallerIdentity", &[]).await.status,
+        ]
+        .map(|status| status == 200)
+    };
+    assert_eq!(works().await, [true; 4]);
+    let session = caller_of(&ada.second_factor().await.2["session"]);
+
+    let operator = server.service.operator("DeleteUser", None);
+    let call = crate::iam::IamContext::new(server.service.iam(), &operator, revocation::ACTION).unwrap();
+    let name = crate::iam::Name::new("ada", crate::iam::Name::SHORT).unwrap();
+    Box::pin(revocation::revoke(&call, &name)).await.unwrap();
+    assert_eq!(works().await, [false; 4]);
+    assert_ne!(server.act(&session, "GetCallerIdentity", &[]).await.status, 200);
+    assert!(server.password_session("ada", PASSWORD).await.is_none(), "the old password");
+    server.administer("UpdateLoginProfile", &[("UserName", "ada"), ("Password", "Second-pass2")]).await;
+    let caller = server.password_session("ada", "Second-pass2").await.expect("no second factor is asked for");
+    let ada = Person { server: &server, caller, home: ada.home.clone() };
+    assert_eq!(ada.s3("GET", (&ada.home, "work/a"), "").await.0, 200);
+}

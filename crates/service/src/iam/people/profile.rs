@@ -132,6 +132,22 @@ pub(in crate::iam) fn put(transaction: &mut IamTransaction<'_>, user: &str, prof
     transaction.put_row(identity_keys::profile(transaction.call.account, user), profile);
 }
 
+/// Removes the addresses and the second factor of a user.
+pub(in crate::iam) async fn remove_credentials(
+    transaction: &mut IamTransaction<'_>,
+    user: &str,
+) -> Result<(), Error> {
+    let before = read(transaction, user).await?;
+    if let Some(email) = &before.email {
+        transaction.delete(identity_keys::mail_owner(transaction.call.account, email));
+    }
+    let profile = UserProfile { email: None, pending_email: None, second_factor: None, ..before.clone() };
+    if profile != before {
+        put(transaction, user, &profile);
+    }
+    Ok(())
+}
+
 /// Moves the profile of a user to a new name, or deletes it.
 pub(in crate::iam) async fn follow(
     transaction: &mut IamTransaction<'_>,

@@ -58,7 +58,7 @@ fn parse_query<'a>(request: &AdminRequest<'a>) -> Result<Vec<(&'a str, Cow<'a, s
     let allowed: &[&str] = match request.operation {
         Operation::ListUsers => &["account", "after"],
         Operation::CreateUser | Operation::CreateKey => &["account"],
-        Operation::DeleteUser => &["account", "force"],
+        Operation::DeleteUser => &["account", "force", "only_access"],
         Operation::ListKeys => &["account", "user"],
         Operation::ExportSetup => &["secrets"],
         _ => &[],
@@ -97,6 +97,15 @@ impl IdentityRequest<'_> {
 
     fn query_parameter(&self, name: &str) -> Option<&str> {
         self.query.iter().find(|(given, _)| *given == name).map(|(_, value)| value.as_ref())
+    }
+
+    /// Returns a boolean parameter, which is false by default.
+    fn query_flag(&self, name: &str) -> Result<bool, AdminError> {
+        match self.query_parameter(name) {
+            None | Some("false") => Ok(false),
+            Some("true") => Ok(true),
+            Some(_) => Err(AdminError::invalid(format!("the parameter {name} must be true or false"))),
+        }
     }
 
     /// Decodes the text that matched the segment in braces of the path.

@@ -14,6 +14,7 @@ use crate::base::AccountId;
 use crate::iam::Paging;
 use crate::iam::entity::Entity as _;
 use crate::iam::policy;
+use crate::iam::revocation;
 use crate::iam::user;
 use crate::s3::date;
 use crate::s3::error::Error;
@@ -34,13 +35,14 @@ impl IdentityRequest<'_> {
                 Ok(json(StatusCode::CREATED, &document(account, created)))
             }
             Operation::DeleteUser => {
-                let force = match self.query_parameter("force") {
-                    None | Some("false") => false,
-                    Some("true") => true,
-                    Some(_) => return Err(AdminError::invalid("the parameter force must be true or false")),
-                };
-                let context = self.iam_context("iam:DeleteUser")?.about(account)?;
-                user::delete(&context, &name(&self.path_parameter()?)?, force).await.map_err(name_force)?;
+                let (force, name) = (self.query_flag("force")?, name(&self.path_parameter()?)?);
+                if self.query_flag("only_access")? {
+                    let context = self.iam_context(revocation::ACTION)?.about(account)?;
+                    Box::pin(revocation::revoke(&context, &name)).await?;
+                } else {
+                    let context = self.iam_context("iam:DeleteUser")?.about(account)?;
+                    user::delete(&context, &name, force).await.map_err(name_force)?;
+                }
                 Ok(HttpResponse::NoContent().finish())
             }
             _ => {

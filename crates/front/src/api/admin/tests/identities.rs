@@ -156,6 +156,23 @@ fn access_keys_can_be_imported() {
 }
 
 #[test]
+fn a_revocation_deletes_the_keys_and_keeps_the_user() {
+    let (listener, _fixture) = TestListener::with_identities();
+    let user =
+        listener.create("/admin/v1/users", &json!({"name": "ann", "policies": ["AdministratorAccess"]}));
+    listener.create("/admin/v1/keys", &json!({"user": "ann"}));
+    for (target, status) in [
+        ("/admin/v1/users/ann?only_access=yes", 400),
+        ("/admin/v1/users/bob?only_access=true", 404),
+        ("/admin/v1/users/ann?only_access=true&force=true", 204),
+    ] {
+        assert_eq!(listener.send(&TestRequest::new("DELETE", target)).status, status, "{target}");
+    }
+    assert_eq!(listener.get("/admin/v1/keys?user=ann").json()["keys"], json!([]));
+    assert_eq!(listener.get("/admin/v1/users").json()["users"], json!([user]));
+}
+
+#[test]
 fn unknown_parameters_are_refused() {
     let (listener, _fixture) = TestListener::with_identities();
     for target in [

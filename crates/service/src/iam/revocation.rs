@@ -1,0 +1,84 @@
+//! Ends a compromise: takes from a user every credential that an intruder can know or have added.
+//!
+//! 1. One transaction revokes all ways to sign in or to sign a request, with the links and the invitations.
+//! 2. The shares end one by one, because no intruder can add any now. After an interruption, the call is repeated.
+
+use super::Error;
+use super::access_key;
+use super::context::IamContext;
+use super::entity::Entity as _;
+use super::id;
+use super::invitation;
+use super::login;
+use super::login_profile;
+use super::name::Name;
+use super::people::profile;
+use super::share_link;
+use crate::auth::Secret;
+use crate::s3::error_code::ErrorCode;
+use crate::store::identity_keys;
+use crate::store::records::HomeFolder;
+use crate::store::records::User;
+
+/// The action in the audit log.
+pub const ACTION: &str = "holdall:RevokeUserAccess";
+
+/// Revokes all credentials and grants of a user. Its policies, groups and files stay, and so do the shares that it has received.
+pub async fn revoke(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
+    let user: User = call.begin().find(name).await?;
+    // A setup file would replace a missing password with the leaked one, and a link for a new password needs an old one.
+    let unknown = Secret::new(id::secret(call.service.entropy.as_ref()));
+    let turn = call.service.passwords.turn_of(&call.context.budget_holder()).await?;
+    let hash = call.service.hash_password(&turn, &unknown, &user.id).await?;
+    drop(turn);
+    match revoke_credentials(call, (name, &user.id), &hash).await? {
+        Some(home) => end_shares(call, &user.id, &home).await,
+        None => Ok(()),
+    }
+}
+
+/// Does the first step. `hash` is the new password, sealed for the user with this id. Returns the home of the user.
+async fn revoke_credentials(
+    call: &IamContext<'_>,
+    (name, user_id): (&Name, &str),
+    hash: &[u8],
+) -> Result<Option<HomeFolder>, Error> {
+    call.change(async |transaction| {
+        let (user, mut login) = login::find(transaction, name).await?;
+        if user.id != user_id {
+            return Err(Error::with(
+                ErrorCode::EntityAlreadyExists,
+                "Another user has got this name meanwhile.",
+            ));
+        }
+        for id in access_key::ids(transaction, name).await? {
+            access_key::remove(transaction, name, &id);
+        }
+        login_profile::replace(&mut login, hash, call.service.clock.now());
+        login.ended_sessions += u32::from(login.password.is_none());
+        login::put(transaction, &user.id, &login);
+        profile::remove_credentials(transaction, &user.name).await?;
+        transaction.delete(identity_keys::app_passwords(call.account, &user.id));
+        share_link::delete_all(transaction, &user).await?;
+        invitation::delete_all(transaction, &user.id, &user.arn(call.account)).await?;
+        // A key or link that is being created also writes this row.
+        transaction.put(&user);
+        Ok(login.home)
+    })
+    .await
+}
+
+/// Ends the shares that a user has made. They are all in its home.
+async fn end_shares(call: &IamContext<'_>, user_id: &str, home: &HomeFolder) -> Result<(), Error> {
+    let service = call.service;
+    let Some(bucket) = service.store.buckets().get_by_name(&home.bucket).await? else { return Ok(()) };
+    let bucket = bucket.record.id;
+    for key in service.store.sharing().keys(bucket, "").await? {
+        for (id, share) in service.shares_of(bucket, &key).await? {
+            if share.owner.is_some_and(|(_, owner)| owner == user_id) {
+                service.delete_share((bucket, &key), &id).await?;
+            }
+        }
+    }
+    Ok(())
+}
