@@ -246,6 +246,23 @@ async fn an_invitation_gives_nothing_that_its_creator_may_no_longer_give() {
 }
 
 #[actix_rt::test]
+async fn the_arn_of_a_session_policy_must_have_the_path_of_the_policy() {
+    let server = Server::new();
+    let ann = server.person("ann", &[], "first-secret").await;
+    server.add_role(&[arn("user/ann")]).await;
+    let (role, document) = (arn("role/reader"), super::actors::policy(&[statement("Allow", "s3:*", "*")]));
+    server
+        .administer("CreatePolicy", &[("PolicyName", "p"), ("Path", "/team/"), ("PolicyDocument", &document)])
+        .await;
+    for (resource, status) in [("policy/team/p", 200), ("policy/p", 400), ("policy/other/p", 400)] {
+        let policy = arn(resource);
+        let parameters =
+            [("RoleArn", role.as_str()), ("RoleSessionName", "work"), ("PolicyArns.member.1.arn", &policy)];
+        assert_eq!(server.act(&ann, "AssumeRole", &parameters).await.status, status, "{resource}");
+    }
+}
+
+#[actix_rt::test]
 async fn a_listener_hears_nothing_after_its_secret_was_changed() {
     let server = Server::with_bucket().await;
     server.person("lisa", &[statement("Allow", "s3:ListenBucketNotification", "*")], "first-secret").await;
