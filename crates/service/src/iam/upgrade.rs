@@ -33,7 +33,15 @@ impl IamService {
             let mut roles = Vec::new();
             self.for_each_row(identity_keys::roles(account), |_, role: Role| roles.push(role)).await?;
             for role in roles {
-                let Ok(policy) = PolicyDocument::parse(&role.trust, PolicyType::Trust) else { continue };
+                let parsed = PolicyDocument::parse(&role.trust, PolicyType::Trust).inspect_err(|error| {
+                    tracing::warn!(
+                        %account,
+                        role = role.name,
+                        %error,
+                        "a trust policy cannot be read; the role cannot be assumed until it gets a new one"
+                    );
+                });
+                let Ok(policy) = parsed else { continue };
                 self.add_row(
                     identity_keys::trusted_ids(account, &role.id),
                     &self.principal_ids(&policy, account).await?,
