@@ -99,6 +99,12 @@ impl Connector {
         Self::build(files, rule)
     }
 
+    /// Like [`Self::new`], but the server's own certificate in the CA file counts only within its dates.
+    pub(crate) fn with_dates(files: &ClientFiles) -> Result<Self, Error> {
+        let rule = if files.ca.is_some() { TrustRule::FileWithDates } else { TrustRule::SystemAndFile };
+        Self::build(files, rule)
+    }
+
     /// Makes these settings those of all outgoing connections. It must precede the first connection.
     #[doc(hidden)]
     pub fn configure(settings: &OutgoingFiles) -> Result<Self, Error> {

@@ -38,6 +38,8 @@ pub(super) enum TrustRule {
     /// Those that the file has issued, and those in the file itself, whatever their names and dates are. So a
     /// command can use the loopback address of a server that has a certificate for its public name.
     FileOnly,
+    /// The same, but a certificate in the file must be within its dates.
+    FileWithDates,
 }
 
 /// Verifier of all outgoing connections, except those to PostgreSQL.
@@ -80,7 +82,7 @@ impl ServerVerifier {
             TlsError::InvalidCertificate(E::ExpiredContext { .. } | E::NotValidYetContext { .. }) => {
                 "renew the certificate of that server, or correct the clock of this machine"
             }
-            _ if self.rule == TrustRule::FileOnly => "name a file with this certificate or with its CA",
+            _ if self.rule != TrustRule::SystemAndFile => "name a file with this certificate or with its CA",
             _ if !has_roots => {
                 "install the package ca-certificates, or set outgoing.ca (HOLDALL_OUTGOING_CA)"
             }
@@ -97,14 +99,24 @@ impl ServerVerifier {
 /// it is marked as a CA, and `openssl req -x509` marks it so.
 fn check_trusted(certificate: &CertificateDer<'_>, time: UnixTime) -> Result<(), CertificateError> {
     let parsed = x509_cert::Certificate::from_der(certificate).map_err(|_| CertificateError::BadEncoding)?;
+    check_dates(certificate, time)?;
+    match parsed.tbs_certificate.get::<ExtendedKeyUsage>().map_err(|_| CertificateError::BadEncoding)? {
+        Some((_, usage)) if !usage.0.contains(&ID_KP_SERVER_AUTH) => Err(CertificateError::InvalidPurpose),
+        _ => Ok(()),
+    }
+}
+
+fn check_dates(certificate: &CertificateDer<'_>, time: UnixTime) -> Result<(), CertificateError> {
+    let parsed = x509_cert::Certificate::from_der(certificate).map_err(|_| CertificateError::BadEncoding)?;
     let validity = parsed.tbs_certificate.validity;
     let [not_before, not_after] = [validity.not_before, validity.not_after]
         .map(|time| UnixTime::since_unix_epoch(time.to_unix_duration()));
-    match parsed.tbs_certificate.get::<ExtendedKeyUsage>().map_err(|_| CertificateError::BadEncoding)? {
-        _ if time < not_before => Err(CertificateError::NotValidYetContext { time, not_before }),
-        _ if time > not_after => Err(CertificateError::ExpiredContext { time, not_after }),
-        Some((_, usage)) if !usage.0.contains(&ID_KP_SERVER_AUTH) => Err(CertificateError::InvalidPurpose),
-        _ => Ok(()),
+    if time < not_before {
+        Err(CertificateError::NotValidYetContext { time, not_before })
+    } else if time > not_after {
+        Err(CertificateError::ExpiredContext { time, not_after })
+    } else {
+        Ok(())
     }
 }
 
@@ -152,7 +164,10 @@ impl ServerCertVerifier for ServerVerifier {
     ) -> Result<ServerCertVerified, TlsError> {
         let (trusted, roots) = self.trusted.get_or_init(|| self.load());
         let is_trusted = trusted.iter().any(|trusted| trusted == certificate);
-        if self.rule == TrustRule::FileOnly && is_trusted {
+        if self.rule != TrustRule::SystemAndFile && is_trusted {
+            if self.rule == TrustRule::FileWithDates {
+                check_dates(certificate, now).map_err(|error| self.explain(&error.into(), true))?;
+            }
             return Ok(ServerCertVerified::assertion());
         }
         let parsed = ParsedCertificate::try_from(certificate)?;

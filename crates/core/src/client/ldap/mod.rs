@@ -128,7 +128,7 @@ pub struct DirectorySession<'a> {
 impl LdapDirectory {
     /// Reads the certificate files. It does not contact the directory.
     pub fn new(settings: LdapSettings) -> Result<Self, tls::Error> {
-        let tls = Connector::new(&ClientFiles { ca: settings.ca.clone(), ..ClientFiles::default() })?;
+        let tls = Connector::with_dates(&ClientFiles { ca: settings.ca.clone(), ..ClientFiles::default() })?;
         Ok(Self { settings, tls })
     }
 

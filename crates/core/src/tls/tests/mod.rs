@@ -31,6 +31,10 @@ fn write(directory: &Path, name: &str, bytes: impl AsRef<[u8]>) -> PathBuf {
 
 /// Connects to an acceptor. Returns what the client receives after its greeting, or the error of either side.
 async fn greet(acceptor: &Acceptor, files: &ClientFiles, name: &str) -> Result<String, String> {
+    greet_with(acceptor, Connector::new(files).map_err(|error| error.to_string())?, name).await
+}
+
+async fn greet_with(acceptor: &Acceptor, connector: Connector, name: &str) -> Result<String, String> {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let server = async {
@@ -42,7 +46,6 @@ async fn greet(acceptor: &Acceptor, files: &ClientFiles, name: &str) -> Result<S
     };
     let client = async {
         let stream = TcpStream::connect(address).await.unwrap();
-        let connector = Connector::new(files).map_err(|error| error.to_string())?;
         let socket = connector.connect(name, stream).await;
         let mut socket = socket.map_err(|error| format!("client: {error}"))?;
         let mut text = String::new();
@@ -245,4 +248,16 @@ async fn a_directory_can_have_the_trusted_certificates() {
     assert!(greet(&acceptor, &files, "a.example").await.is_err());
     write(trusted.path(), "root.crt", &root.pem);
     assert_eq!(greet(&acceptor, &files, "a.example").await.as_deref(), Ok("hello"));
+}
+
+#[tokio::test]
+async fn the_certificate_in_the_file_of_an_ldap_directory_must_not_have_expired() {
+    for (days, is_accepted) in [(2, true), (-1, false)] {
+        let directory = tempfile::tempdir().unwrap();
+        let pair = authority::self_signed("ldap.example.com", days).write(directory.path(), "server");
+        let files = ClientFiles { ca: Some(pair.0.clone()), ..ClientFiles::default() };
+        let acceptor = Acceptor::public(ListenerTls::load(&settings(&[pair])).unwrap(), LIMIT);
+        let greeted = greet_with(&acceptor, Connector::with_dates(&files).unwrap(), "127.0.0.1").await;
+        assert_eq!(greeted.is_ok(), is_accepted, "{greeted:?}");
+    }
 }
