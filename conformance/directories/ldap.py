@@ -208,6 +208,15 @@ def rights_end(company: Company) -> None:
     company.await_access(credentials, "private", [False] * 3)
 
 
+@check("a new password ends the sessions of a person, and not the access keys")
+def new_password(company: Company) -> None:
+    person, _ = company.member("sven")
+    credentials = company.credentials("sven")
+    company.directory.renew_password(person)
+    company.await_access(credentials, "sven", [False, False, True])
+    equal(company.site.writable(sign_in(company.site, "sven"), "sven"), ["sven"])
+
+
 @check("a person whose entry is renamed keeps the user; an administrator can disable it")
 def renamed(company: Company) -> None:
     directory, site = company.directory, company.site

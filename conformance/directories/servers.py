@@ -10,6 +10,7 @@ import pathlib
 import socket
 import struct
 import subprocess
+import time
 
 from people import new_folder
 from people import until
@@ -96,6 +97,12 @@ class Directory:
     def set_disabled(self, dn: str, is_disabled: bool) -> None:
         """Disables or enables an account."""
         raise NotImplementedError
+
+    def renew_password(self, dn: str) -> None:
+        """Sets the password of a person again."""
+        time.sleep(1)  # OpenLDAP records the change in whole seconds.
+        line = next(line for line in self.person("") if line.startswith(("userPassword:", "unicodePwd:")))
+        self.change(dn, "changetype: modify", f"replace: {line.partition(':')[0]}", line)
 
     def variables(self) -> dict[str, str]:
         """Returns the variables with which MinIO uses this directory over LDAPS."""

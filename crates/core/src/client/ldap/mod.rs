@@ -41,6 +41,9 @@ const STATE_ATTRIBUTES: [&str; 7] = [
     "shadowExpire",
 ];
 
+/// Attributes with the time of the last change of the password: in Active Directory, OpenLDAP, FreeIPA and 389 Directory Server.
+const PASSWORD_ATTRIBUTES: [&str; 4] = ["pwdLastSet", "pwdChangedTime", "krbLastPwdChange", "pwdUpdateTime"];
+
 /// List of attributes for a search that needs none.
 const NO_ATTRIBUTES: [&str; 1] = ["1.1"];
 
@@ -102,6 +105,8 @@ pub struct DirectoryPerson {
     /// All login names of the entry.
     logins: Vec<String>,
     pub is_disabled: bool,
+    /// Text that changes with the password. It is empty if the directory has no such attribute.
+    pub password_version: String,
 }
 
 impl DirectoryPerson {
@@ -277,7 +282,8 @@ impl DirectorySession<'_> {
 
 /// Returns the attributes that a search for people asks for.
 fn attributes(logins: &[LoginAttribute]) -> Vec<&str> {
-    logins.iter().map(|login| login.name.as_str()).chain(ID_ATTRIBUTES).chain(STATE_ATTRIBUTES).collect()
+    let names = logins.iter().map(|login| login.name.as_str());
+    names.chain(ID_ATTRIBUTES).chain(STATE_ATTRIBUTES).chain(PASSWORD_ATTRIBUTES).collect()
 }
 
 /// Returns the login names of an entry.
@@ -306,6 +312,11 @@ fn person(entry: &LdapEntry, logins: Vec<String>, now: Timestamp) -> Result<Dire
         login,
         logins,
         is_disabled: is_disabled(entry, now),
+        password_version: PASSWORD_ATTRIBUTES
+            .iter()
+            .find_map(|name| entry.text(name))
+            .unwrap_or_default()
+            .to_owned(),
     })
 }
 

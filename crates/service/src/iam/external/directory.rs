@@ -25,6 +25,7 @@ use crate::store::RowKey;
 use crate::store::identity_keys;
 use crate::store::records::EntityPolicies;
 use crate::store::records::ExternalUser;
+use crate::store::records::Tags;
 use crate::sys::timer;
 
 /// Condition key with the distinguished name of the person.
@@ -36,6 +37,9 @@ pub(super) const GROUPS_KEY: &str = "ldap:groups";
 
 /// Claim of a person who has had credentials. Their permissions can depend on the login name, so it no longer changes.
 const SETTLED_KEY: &str = "holdall:LoginIsSettled";
+
+/// Claim with a text that changes with the password.
+const PASSWORD_KEY: &str = "holdall:PasswordVersion";
 
 /// Longest login name in bytes. An e-mail address fits.
 const LOGIN_BYTES_MAX: usize = 256;
@@ -153,6 +157,12 @@ fn is_settled(row: &ExternalUser) -> bool {
     values(&row.claims, SETTLED_KEY).next().is_some()
 }
 
+/// Returns whether a person has changed the password between two answers of the directory. Rows of earlier releases do not tell.
+pub(super) fn has_new_password(before: &Tags, now: &Tags) -> bool {
+    let versions = values(before, PASSWORD_KEY).next().zip(values(now, PASSWORD_KEY).next());
+    versions.is_some_and(|(before, now)| !now.is_empty() && now != before)
+}
+
 /// Reads the groups of a person, and returns all facts. `typed` is the name that the person has signed in with.
 pub(super) async fn facts(
     directory: &mut DirectorySession<'_>,
@@ -161,7 +171,11 @@ pub(super) async fn facts(
 ) -> Result<PersonFacts, LdapError> {
     // MinIO uses the name as it was typed, so people whom the directory writes with capitals have folders without.
     let login = if typed == person.login.to_lowercase() { typed } else { &person.login };
-    let own = [(DN_KEY, person.dn.ascii()), (LOGIN_KEY, login.to_owned())];
+    let own = [
+        (DN_KEY, person.dn.ascii()),
+        (LOGIN_KEY, login.to_owned()),
+        (PASSWORD_KEY, person.password_version.clone()),
+    ];
     let groups = directory.groups(person).await?;
     let all = own.into_iter().chain(groups.iter().map(Dn::ascii).map(|group| (GROUPS_KEY, group)));
     let claims = all.map(|(key, value)| (key.to_owned(), value)).collect();
@@ -264,3 +278,7 @@ impl IamService {
         }
     }
 }
+
+#[cfg(test)]
+#[path = "directory_tests.rs"]
+mod tests;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::directory::has_new_password;
 use crate::auth::SessionSource;
 use crate::auth::SessionToken;
 use crate::base::AccountId;
@@ -203,7 +204,7 @@ impl IamService {
             };
             let row = facts.row(&user.name, &user.id);
             if before.as_ref() != Some(&row) {
-                write(transaction, person, &user, &row).await?;
+                write(transaction, person, &user, (before.as_ref(), &row)).await?;
             }
             Ok(user.name)
         })
@@ -218,7 +219,7 @@ impl IamService {
         call.change(async |transaction| {
             let current = transaction.read::<ExternalUser>(person.key()).await?;
             match read_user(transaction, current.as_ref().filter(|current| *current == before)).await? {
-                Some(user) => write(transaction, &person, &user, row).await,
+                Some(user) => write(transaction, &person, &user, (Some(before), row)).await,
                 None => Ok(()),
             }
         })
@@ -319,12 +320,12 @@ async fn read_user(
 }
 
 /// Writes both rows of a person. The row of the user makes the caches load it again. The sessions of a person who is
-/// gone end for good.
+/// gone end for good, and so do the sign-ins with an old password.
 async fn write(
     transaction: &mut IamTransaction<'_>,
     person: &PersonId,
     user: &User,
-    row: &ExternalUser,
+    (before, row): (Option<&ExternalUser>, &ExternalUser),
 ) -> Result<(), Error> {
     transaction.authorize_entity(user)?;
     transaction.put(user);
@@ -333,9 +334,9 @@ async fn write(
         for id in access_key::ids(transaction, &user.name).await? {
             transaction.end_sessions_of_key(&id).await?;
         }
-        let mut login = login::read(transaction, &user.id).await?;
-        login.ended_sessions += 1;
-        login::put(transaction, &user.id, &login);
+    }
+    if row.is_gone || before.is_some_and(|before| has_new_password(&before.claims, &row.claims)) {
+        login::end_sessions(transaction, &user.id).await?;
     }
     Ok(())
 }
