@@ -232,6 +232,23 @@ def renamed(company: Company) -> None:
     company.await_access(credentials, "moved", [False, False, True])
 
 
+@check("a renamed group allows nothing, goes on denying, and is reported")
+def renamed_group(company: Company) -> None:
+    directory, site = company.directory, company.site
+    group = directory.add_group("interns", company.member("tina")[0])
+    company.iam.create_group(GroupName="interns", Path=f"/ldap/{group}/")
+    company.iam.put_group_policy(GroupName="interns", PolicyName="own", PolicyDocument=policy(allow("extra"), allow("tina/locked", "Deny")))
+    credentials = company.credentials("tina")
+    directory.change(group, "changetype: modrdn", "newrdn: cn=trainees", "deleteoldrdn: 1")
+    try:
+        company.await_access(credentials, "extra", [False] * 3)
+        equal([site.writable(keys, "tina", "tina/locked") for keys in [*credentials, sign_in(site, "tina")]], [["tina"]] * 4)
+        until(lambda: "the group interns has a Deny" in site.status(), "the status names the group")
+    finally:
+        company.iam.update_group(GroupName="interns", NewPath=f"/ldap/cn=trainees,{GROUPS}/")
+    company.await_access(credentials, "extra", [True] * 3)
+
+
 @check("a directory that is away, or that hides its people, deletes nobody")
 def directory_away(company: Company) -> None:
     site = company.site

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::Error;
 use super::IamService;
+use super::external::mapping::dn_in;
 use super::load_caller::PolicySet;
 use crate::base::AccountId;
 use crate::base::Caller;
@@ -13,9 +14,9 @@ use crate::store::records::Group;
 use crate::store::records::User;
 
 /// Returns a policy with only its Deny statements, or `None` if it has none.
-fn denials(text: &str) -> Result<Option<String>, Error> {
-    // On MinIO, a disabled group takes all permissions from its members instead.
-    if PolicySet::of(text)?.documents.iter().any(|document| document.is_minio()) {
+fn denials(text: &str, is_of_directory: bool) -> Result<Option<String>, Error> {
+    // On MinIO, a disabled group of its own takes all permissions from its members instead.
+    if PolicySet::of(text)?.documents.iter().any(|document| document.is_minio()) && !is_of_directory {
         return Ok(None);
     }
     let mut document: Value = serde_json::from_str(text).unwrap_or_default();
@@ -65,7 +66,7 @@ impl IamService {
             texts.extend(self.managed_policy(account, arn).await?.map(|text| (arn.clone(), text)));
         }
         for (name, text) in texts {
-            policies.inline.extend(denials(&text)?.map(|text| (name, text)));
+            policies.inline.extend(denials(&text, dn_in(&group.path).is_some())?.map(|text| (name, text)));
         }
         Ok(policies)
     }

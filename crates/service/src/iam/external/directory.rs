@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use super::lost_groups;
+use super::mapping::MappedGroups;
 use super::rights::FIXED_KEY;
 use super::rights::values;
 use super::user::NewSession;
@@ -143,12 +145,17 @@ pub(super) async fn settled_facts(
 ) -> Result<PersonFacts, Error> {
     let id = person_id(&person);
     let row = match service.user_of(&id).await? {
-        Some(_) => service.record::<ExternalUser>(&id.key()).await?.filter(is_settled),
+        Some(_) => service.record::<ExternalUser>(&id.key()).await?,
         None => None,
     };
-    let earlier = row.as_ref().and_then(|row| values(&row.claims, LOGIN_KEY).next());
+    let earlier =
+        row.as_ref().filter(|row| is_settled(row)).and_then(|row| values(&row.claims, LOGIN_KEY).next());
     let login = earlier.into_iter().chain([typed]).find(|login| person.choose_login(login)).unwrap_or(typed);
     let mut facts = facts(directory, &person, login).await?;
+    if let Some(row) = &row {
+        lost_groups::keep(directory, &*service.mapped_groups().await?, &row.claims, &mut facts.claims)
+            .await?;
+    }
     facts.claims.push((SETTLED_KEY.to_owned(), String::new()));
     Ok(facts)
 }
@@ -185,6 +192,7 @@ pub(super) async fn facts(
 /// Returns the row of a person as it should be now. An entry that has taken over the login name is another person.
 async fn current_row(
     directory: &mut DirectorySession<'_>,
+    mapped: &MappedGroups,
     row: &ExternalUser,
 ) -> Result<ExternalUser, LdapError> {
     let login = values(&row.claims, LOGIN_KEY).next().unwrap_or_default();
@@ -192,6 +200,7 @@ async fn current_row(
     match directory.person(login).await?.filter(|person| is_same(person) && !person.is_disabled) {
         Some(person) => {
             let mut facts = facts(directory, &person, login).await?;
+            lost_groups::keep(directory, mapped, &row.claims, &mut facts.claims).await?;
             facts.claims.extend(is_settled(row).then(|| (SETTLED_KEY.to_owned(), String::new())));
             Ok(facts.row(&row.user, &row.user_id))
         }
@@ -246,12 +255,13 @@ impl IamService {
         let prefix = identity_keys::external_user(SourceKind::Directory.mark());
         let rows = self.store.identities().scan::<ExternalUser>(prefix, pass.after.clone(), BATCH).await;
         let rows = rows.map_err(|error| error.to_string())?;
+        let mapped = self.mapped_groups().await.map_err(|error| error.to_string())?;
         let failed = |error: LdapError| format!("the directory gave no answer: {error}");
         let mut session = directory.open(self.clock.now()).await.map_err(failed)?;
         session.check_bases().await.map_err(failed)?;
         for (key, row) in &rows {
             let (row, user) = (&row.record, &row.record.user);
-            match current_row(&mut session, row).await {
+            match current_row(&mut session, &mapped, row).await {
                 Ok(current) if current == *row => {}
                 Ok(current) => {
                     self.update_person(row, &current).await.map_err(|error| error.to_string())?;
@@ -270,6 +280,10 @@ impl IamService {
                 Err(error) => pass.failure = Some(format!("{user}: {error}")),
             }
             pass.after = Some(key.clone());
+        }
+        if rows.len() < BATCH && pass.failure.is_none() {
+            pass.failure =
+                self.lost_denial(&mut session, &mapped).await.map_err(|error| error.to_string())?;
         }
         session.close().await;
         match rows.len() < BATCH {

@@ -18,6 +18,7 @@ use super::directory::facts;
 use super::directory::is_login;
 use super::directory::person_id;
 use super::directory::settled_facts;
+use super::lost_groups::DENYING_KEY;
 use super::rights::values;
 use super::user::SourceKind;
 use super::user::name_part;
@@ -78,12 +79,13 @@ impl MappedEntry {
     }
 }
 
-fn dn_in(path: &str) -> Option<Dn> {
+/// Returns the distinguished name in the path of a group that stands for one of the directory.
+pub(in crate::iam) fn dn_in(path: &str) -> Option<Dn> {
     Dn::parse(&percent_decode_str(path.strip_prefix(PATH)?.strip_suffix('/')?).decode_utf8().ok()?)
 }
 
 impl IamService {
-    async fn mapped_groups(&self) -> Result<Arc<MappedGroups>, Error> {
+    pub(super) async fn mapped_groups(&self) -> Result<Arc<MappedGroups>, Error> {
         let tracker = self.store.identities().tracker();
         if let Some((_, groups)) =
             self.sources.groups.lock().as_ref().filter(|(rows, _)| tracker.is_valid(rows))
@@ -104,13 +106,13 @@ impl IamService {
         Ok(groups)
     }
 
-    /// Returns the groups that stand for those in the claims of a person.
+    /// Returns the groups that stand for those in the claims of a person. One that only denies counts as disabled.
     pub(super) async fn groups_in(&self, claims: &Tags) -> Result<Vec<Group>, Error> {
         let mapped = self.mapped_groups().await?;
-        Ok(values(claims, GROUPS_KEY)
-            .filter_map(|dn| mapped.get(&Dn::parse(dn)?.key()))
-            .flatten()
-            .cloned()
+        let named =
+            |key| values(claims, key).filter_map(|dn| mapped.get(&Dn::parse(dn)?.key())).flatten().cloned();
+        Ok(named(GROUPS_KEY)
+            .chain(named(DENYING_KEY).map(|group| Group { is_disabled: true, ..group }))
             .collect())
     }
 

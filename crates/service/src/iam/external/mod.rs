@@ -13,6 +13,7 @@
 //! `api`, `console` and `server` call this module.
 
 pub mod directory;
+mod lost_groups;
 pub mod mapping;
 pub mod openid;
 mod provider;
