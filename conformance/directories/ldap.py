@@ -304,6 +304,21 @@ def many_groups(company: Company) -> None:
         true(len(keys[2] or "") < 2000, "the groups are not in the token")
 
 
+@check("the primary group of Active Directory denies, and allows nothing")
+def primary_group(company: Company) -> None:
+    if not isinstance(company.directory, Samba):
+        raise Skipped("only Active Directory has primary groups")
+    company.member("uma")
+    company.iam.create_group(GroupName="domain", Path=f"/ldap/cn=Domain%20Users,cn=Users,{BASE}/")
+    try:
+        company.site.restart({**company.settings, f"{PREFIX}GROUP_SEARCH_BASE_DN": BASE})
+        company.iam.put_group_policy(GroupName="domain", PolicyName="own", PolicyDocument=policy(allow("all"), allow("uma/locked", "Deny")))
+        equal(company.site.writable(sign_in(company.site, "uma"), "uma", "uma/locked", "all"), ["uma"])
+        company.iam.delete_group_policy(GroupName="domain", PolicyName="own")
+    finally:
+        company.site.restart(company.settings)
+
+
 def use_mc(site: Site, person: str, group: str) -> list[Any]:
     """Maps policies with mc and uses them. Returns all that can be seen."""
     def mc(*words: str) -> Any:

@@ -17,6 +17,7 @@ use crate::base::Timestamp;
 use crate::config::Dn;
 use crate::config::LdapSettings;
 use crate::config::LoginAttribute;
+use crate::config::MatchKind;
 use crate::config::SearchFilter;
 use crate::s3::date;
 use crate::tls;
@@ -43,6 +44,12 @@ const STATE_ATTRIBUTES: [&str; 7] = [
 
 /// Attributes with the time of the last change of the password: in Active Directory, OpenLDAP, FreeIPA and 389 Directory Server.
 const PASSWORD_ATTRIBUTES: [&str; 4] = ["pwdLastSet", "pwdChangedTime", "krbLastPwdChange", "pwdUpdateTime"];
+
+/// Attribute of Active Directory with the security identifier of a person or group.
+const SID: &str = "objectSid";
+
+/// Attribute of Active Directory with the last number of the security identifier of a person's primary group.
+const PRIMARY_GROUP: &str = "primaryGroupID";
 
 /// List of attributes for a search that needs none.
 const NO_ATTRIBUTES: [&str; 1] = ["1.1"];
@@ -107,6 +114,8 @@ pub struct DirectoryPerson {
     pub is_disabled: bool,
     /// Text that changes with the password. It is empty if the directory has no such attribute.
     pub password_version: String,
+    /// Security identifier of the primary group in Active Directory.
+    primary_group: Option<Vec<u8>>,
 }
 
 impl DirectoryPerson {
@@ -243,10 +252,29 @@ impl DirectorySession<'_> {
     /// Returns the groups of a person, sorted.
     pub async fn groups(&mut self, person: &DirectoryPerson) -> Result<Vec<Dn>, LdapError> {
         let Some(search) = &self.settings.groups else { return Ok(Vec::new()) };
-        let (filter, mut groups) = (search.filter.filled(&person.login, &person.raw_dn), Vec::new());
-        for base in &search.bases {
+        self.groups_with(&search.bases, &search.filter.filled(&person.login, &person.raw_dn)).await
+    }
+
+    /// Returns the primary group of a person in Active Directory, and the groups that it is in. No group lists such members.
+    pub async fn primary_groups(&mut self, person: &DirectoryPerson) -> Result<Vec<Dn>, LdapError> {
+        let (Some(search), Some(sid)) = (&self.settings.groups, &person.primary_group) else {
+            return Ok(Vec::new());
+        };
+        let filter = SearchFilter::Compare(SID.to_owned(), MatchKind::Equal, sid.clone());
+        let Some(primary) = self.groups_with(&search.bases, &filter).await?.pop() else {
+            return Ok(Vec::new());
+        };
+        let filter = search.filter.filled(&person.login, &primary.to_string());
+        let mut groups = self.groups_with(&search.bases, &filter).await?;
+        groups.push(primary);
+        Ok(groups)
+    }
+
+    async fn groups_with(&mut self, bases: &[Dn], filter: &SearchFilter) -> Result<Vec<Dn>, LdapError> {
+        let mut groups = Vec::new();
+        for base in bases {
             let place = (&*base.to_string(), SearchScope::Subtree);
-            for entry in self.connection.search(place, &filter, &NO_ATTRIBUTES).await? {
+            for entry in self.connection.search(place, filter, &NO_ATTRIBUTES).await? {
                 groups.push(dn_of(&entry)?);
             }
         }
@@ -283,7 +311,12 @@ impl DirectorySession<'_> {
 /// Returns the attributes that a search for people asks for.
 fn attributes(logins: &[LoginAttribute]) -> Vec<&str> {
     let names = logins.iter().map(|login| login.name.as_str());
-    names.chain(ID_ATTRIBUTES).chain(STATE_ATTRIBUTES).chain(PASSWORD_ATTRIBUTES).collect()
+    names
+        .chain(ID_ATTRIBUTES)
+        .chain(STATE_ATTRIBUTES)
+        .chain(PASSWORD_ATTRIBUTES)
+        .chain([SID, PRIMARY_GROUP])
+        .collect()
 }
 
 /// Returns the login names of an entry.
@@ -312,12 +345,19 @@ fn person(entry: &LdapEntry, logins: Vec<String>, now: Timestamp) -> Result<Dire
         login,
         logins,
         is_disabled: is_disabled(entry, now),
+        primary_group: primary_group(entry),
         password_version: PASSWORD_ATTRIBUTES
             .iter()
             .find_map(|name| entry.text(name))
             .unwrap_or_default()
             .to_owned(),
     })
+}
+
+/// Returns the security identifier of a person's primary group. It differs from that of the person in its last four bytes.
+fn primary_group(entry: &LdapEntry) -> Option<Vec<u8>> {
+    let (domain, _) = entry.values(SID).first()?.split_last_chunk::<4>()?;
+    Some([domain, &entry.text(PRIMARY_GROUP)?.parse::<u32>().ok()?.to_le_bytes()].concat())
 }
 
 /// Returns whether an administrator has disabled an account, or it has expired. A lock after wrong passwords does not

@@ -49,6 +49,14 @@ fn the_login_name_has_the_spelling_of_the_directory() {
     }
 }
 
+#[test]
+fn the_primary_group_is_in_the_domain_of_the_person() {
+    let ann = entry(&[("objectSid", "domain1234"), ("primaryGroupID", "513")]);
+    assert_eq!(primary_group(&ann).unwrap(), b"domain\x01\x02\0\0");
+    assert_eq!(primary_group(&entry(&[("objectSid", "123"), ("primaryGroupID", "513")])), None);
+    assert_eq!(primary_group(&entry(&[("objectSid", "domain1234")])), None);
+}
+
 /// Returns the result of a search on a server that sends these bytes and closes the connection.
 async fn search_with_reply(reply: &str) -> Result<Vec<LdapEntry>, LdapError> {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

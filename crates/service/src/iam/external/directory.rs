@@ -184,7 +184,11 @@ pub(super) async fn facts(
         (PASSWORD_KEY, person.password_version.clone()),
     ];
     let groups = directory.groups(person).await?;
+    // MinIO does not see the primary group. A policy that has given nothing there must not admit the whole domain here.
+    let mut primary = directory.primary_groups(person).await?;
+    primary.retain(|group| !groups.contains(group));
     let all = own.into_iter().chain(groups.iter().map(Dn::ascii).map(|group| (GROUPS_KEY, group)));
+    let all = all.chain(primary.iter().map(Dn::ascii).map(|group| (lost_groups::DENYING_KEY, group)));
     let claims = all.map(|(key, value)| (key.to_owned(), value)).collect();
     Ok(PersonFacts { claims, is_gone: person.is_disabled, ..PersonFacts::default() })
 }
