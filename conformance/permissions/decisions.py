@@ -291,7 +291,7 @@ def check_second_import(_: None) -> None:
 
 
 def check_local_changes(_: None) -> None:
-    """the import of one bucket leaves keys revoked that were revoked here, and `verify` names settings that differ"""
+    """an import leaves keys revoked that were revoked here, and `verify` names settings that differ"""
     def reads() -> list[int]:
         return [Probe("ListObjects", "GET", "/photos").send(sides.clients(key, SECRET)[1])[0] for key in ("ann", "bob", "leaked", "late")]
 
@@ -311,8 +311,10 @@ def check_local_changes(_: None) -> None:
         second.user("ann", "readwrite,diagnostics")
         second.load(old)
         true("user ann, changed on both sides" in sides.run("--yes", "--bucket", "photos", code=1), "a conflict")
-        true("Now as at the source: service account leaked" in sides.run("--yes"), "the import of all buckets")
-        equal(reads(), [200] * 4, "after the import of all buckets")
+        true("service account leaked, revoked here" in sides.run("--yes", code=1), "the import of all buckets")
+        equal(reads(), [403, 200, 403, 200], "after the import of all buckets")
+        Probe("remove", "DELETE", f"{ADMIN}/remove-user", {"accessKey": "ann"}).need(old)
+        Probe("remove", "DELETE", f"{ADMIN}/delete-service-account", {"accessKey": "leaked"}).need(old)
         rule = "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/><Expiration><Days>{}</Days></Expiration></Rule></LifecycleConfiguration>"
         for days in (9, 10):
             Probe("PutBucketLifecycle", "PUT", "/photos", {"lifecycle": ""}, rule.format(days).encode()).need(old)

@@ -38,6 +38,7 @@ use holdall_service::iam::import::entry::ListedIdentities;
 use holdall_service::iam::import::entry::ListedIdentity;
 use holdall_service::iam::import::entry::NOT_IN_DIRECTORY;
 use holdall_service::iam::import::entry::NOTHING;
+use holdall_service::iam::import::entry::REVOKED_HERE;
 
 const PATH: &str = "/admin/v1/identities";
 
@@ -189,6 +190,10 @@ impl Rights {
         let [change, rest @ ..] = differences else { return false };
         let line = format!("{} {}, {change}: {}", entry.kind, entry.name, rest.join(", "));
         match (change.as_str(), self.keeps_changes) {
+            (REVOKED_HERE, _) => {
+                self.failures.push(format!("{line}; revoke it at the source too, or restore it here"));
+                return true;
+            }
             (CHANGED_HERE, true) => self.only_here.push(line),
             (CHANGED_ON_BOTH_SIDES, true) => self.failures.push(line),
             (CHANGED_HERE | CHANGED_ON_BOTH_SIDES, false) => say!("Now as at the source: {line}."),

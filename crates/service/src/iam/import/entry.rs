@@ -21,6 +21,9 @@ pub const CHANGED_HERE: &str = "changed here";
 /// The same if the source has changed it, too.
 pub const CHANGED_ON_BOTH_SIDES: &str = "changed on both sides";
 
+/// The first difference of a user or access key that was disabled or deleted here since its last import. It stays so.
+pub const REVOKED_HERE: &str = "revoked here";
+
 /// Kind of an identity. The two kinds of access keys come first, and each kind before those that it depends on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

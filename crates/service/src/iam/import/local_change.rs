@@ -48,3 +48,20 @@ pub(super) async fn state_digest(call: &IamContext<'_>, entry: &IdentityEntry) -
     };
     Ok(id::of_secret(&state.to_string()))
 }
+
+/// Returns whether a user or service account is deleted here, or is disabled here and not at the source.
+pub(super) async fn is_revoked(call: &IamContext<'_>, entry: &IdentityEntry) -> Result<bool, Error> {
+    let is_disabled = match entry.kind {
+        IdentityKind::ServiceAccount => false,
+        IdentityKind::User => match minio_name::find::<User>(call, &entry.name).await?.1 {
+            Some(user) => user.is_disabled,
+            None => return Ok(true),
+        },
+        _ => return Ok(false),
+    };
+    Ok(match call.service.record::<AccessKey>(&identity_keys::access_key(&entry.name)).await? {
+        Some(key) => (is_disabled || !key.is_active) && !entry.disabled,
+        // A user that works without this key must still be disabled with the one at the source.
+        None => entry.kind == IdentityKind::ServiceAccount || !entry.disabled,
+    })
+}

@@ -3,6 +3,7 @@
 //! Invariants:
 //! - The groups and policies of a user change in one transaction, so it never has a mix of old and new ones.
 //! - A key works only after its user has its permissions, and a user that ends disabled is disabled first.
+//! - A user or key that was revoked here does not work again through an import.
 //! - Each imported identity has a row with its source (`origin`). Only such identities are ever disabled or deleted.
 //!
 //! The admin API calls this module for `holdall import`. It knows nothing about the source besides the entries.
@@ -73,7 +74,11 @@ pub async fn run(call: &IamContext<'_>, import: &IdentityImport) -> Result<Chang
         ImportStep::Apply | ImportStep::Merge => origin::local_change(call, entry).await?,
         ImportStep::Disable | ImportStep::Delete => return withdraw(call, import).await,
     };
-    let applies = *step == ImportStep::Apply || *step == ImportStep::Merge && local_change.is_none();
+    let is_revoked =
+        *step == ImportStep::Apply && local_change.is_some() && local_change::is_revoked(call, entry).await?;
+    let local_change = if is_revoked { Some(entry::REVOKED_HERE) } else { local_change };
+    let applies =
+        *step == ImportStep::Apply && !is_revoked || *step == ImportStep::Merge && local_change.is_none();
     let mut differences = match entry.kind {
         IdentityKind::Policy => equal_policy(call, entry, applies).await?,
         IdentityKind::Group => equal_group(call, entry, applies).await?,
@@ -172,7 +177,7 @@ async fn equal_user(
     if changes {
         if current.is_none() {
             user::create(call, &user::CreateUserInput::named(name.clone())).await?;
-            origin::set(call, entry, Some(import.source.as_str())).await?;
+            origin::begin(call, entry, &import.source).await?;
         }
         if entry.disabled {
             user::set_disabled(call, &name, true).await?;

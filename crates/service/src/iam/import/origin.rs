@@ -85,7 +85,7 @@ pub(super) async fn local_change(
     entry: &IdentityEntry,
 ) -> Result<Option<&'static str>, Error> {
     let row = call.service.record::<ImportOrigin>(&row_key(entry.kind, &entry.listed_name())).await?;
-    let Some(row) = row else { return Ok(None) };
+    let Some(row) = row.filter(|row| !row.state.is_empty()) else { return Ok(None) };
     let is_changed = row.state != local_change::state_digest(call, entry).await?;
     let change =
         if row.entry == local_change::entry_digest(entry) { CHANGED_HERE } else { CHANGED_ON_BOTH_SIDES };
@@ -108,6 +108,21 @@ pub(super) async fn set(
         }),
         None => None,
     };
+    write(call, entry, wanted).await
+}
+
+/// Records the source of an identity that is not complete yet. It has no state, so what it lacks is no local change.
+pub(super) async fn begin(call: &IamContext<'_>, entry: &IdentityEntry, source: &str) -> Result<(), Error> {
+    let origin =
+        |id| ImportOrigin { id, source: source.to_owned(), entry: String::new(), state: String::new() };
+    write(call, entry, unique_id(call, entry.kind, &entry.name).await?.map(origin)).await
+}
+
+async fn write(
+    call: &IamContext<'_>,
+    entry: &IdentityEntry,
+    wanted: Option<ImportOrigin>,
+) -> Result<(), Error> {
     let key = row_key(entry.kind, &entry.listed_name());
     call.change(async |transaction| {
         transaction.authorize("*".to_owned())?;

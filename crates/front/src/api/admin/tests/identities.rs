@@ -218,3 +218,22 @@ fn an_import_changes_only_its_own_identities() {
     assert_eq!((&listed["identities"][0], &listed["identities"][1]["source"]), (&imported, &Value::Null));
     assert_eq!(send("old", "delete", "Ann B", "").status, 200);
 }
+
+#[test]
+fn an_import_does_not_bring_back_what_was_revoked_here() {
+    let (listener, _fixture) = TestListener::with_identities();
+    let apply = || {
+        let entry = json!({ "kind": "user", "name": "ann", "secret_key": "leaked" });
+        let import = json!({ "source": "old", "step": "apply", "entry": entry });
+        listener.send_json("POST", "/admin/v1/identities", &import).json()["changes"].clone()
+    };
+    assert_eq!(apply(), json!(["missing"]));
+    listener.send_json("PUT", "/admin/v1/keys/ann", &json!({ "active": false }));
+    assert_eq!([apply(), apply()].map(|changes| changes == json!(["revoked here", "access key"])), [true; 2]);
+    assert_eq!(listener.get("/admin/v1/keys?user=ann").json()["keys"][0]["active"], false);
+    listener.send_json("PUT", "/admin/v1/keys/ann", &json!({ "active": true }));
+    assert_eq!(apply(), json!([]));
+    assert_eq!(listener.send(&TestRequest::new("DELETE", "/admin/v1/users/ann?force=true")).status, 204);
+    assert_eq!(apply(), json!(["revoked here", "missing"]));
+    assert_eq!(listener.get("/admin/v1/users").json()["users"], json!([]));
+}
