@@ -13,6 +13,7 @@ use super::user::SessionRequest;
 use super::user::SourceKind;
 use super::user::refuse;
 use crate::auth::Secret;
+use crate::base::Timestamp;
 use crate::client::ldap::DirectoryPerson;
 use crate::client::ldap::DirectorySession;
 use crate::client::ldap::LdapError;
@@ -219,6 +220,8 @@ pub struct DirectoryPass {
     after: Option<RowKey>,
     /// The last error about a single person. It must not keep the others from being compared.
     failure: Option<String>,
+    /// Time since which the directory cannot be searched at all.
+    outage: Option<Timestamp>,
 }
 
 impl IamService {
@@ -261,8 +264,19 @@ impl IamService {
         let rows = rows.map_err(|error| error.to_string())?;
         let mapped = self.mapped_groups().await.map_err(|error| error.to_string())?;
         let failed = |error: LdapError| format!("the directory gave no answer: {error}");
-        let mut session = directory.open(self.clock.now()).await.map_err(failed)?;
-        session.check_bases().await.map_err(failed)?;
+        let open = async {
+            let mut session = directory.open(self.clock.now()).await?;
+            session.check_bases().await.map(|()| session)
+        };
+        let mut session = match open.await {
+            Ok(session) => session,
+            Err(error) => {
+                let began = *pass.outage.get_or_insert(self.clock.now());
+                self.note_outage(began).await.map_err(|error| error.to_string())?;
+                return Err(failed(error));
+            }
+        };
+        pass.outage = None;
         for (key, row) in &rows {
             let (row, user) = (&row.record, &row.record.user);
             match current_row(&mut session, &mapped, row).await {

@@ -8,7 +8,7 @@
 //!   person is never taken for a local user, whatever their names are.
 //! - Without its row, or without its source in the settings, such a user counts as disabled.
 //! - Requests read only rows. A sign-in and the job in [`directory`] contact the directory, and only a complete answer
-//!   changes a row.
+//!   changes a row, or a week without one (`outage`).
 //!
 //! `api`, `console` and `server` call this module.
 
@@ -16,6 +16,7 @@ pub mod directory;
 mod lost_groups;
 pub mod mapping;
 pub mod openid;
+mod outage;
 mod provider;
 mod rights;
 mod user;
