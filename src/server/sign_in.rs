@@ -16,6 +16,9 @@ use holdall_service::iam::external::directory::DirectoryPass;
 use holdall_service::ops::Service;
 use holdall_store::store;
 
+/// Pause after the directory gave no answer, as after the errors of other jobs.
+const RECONNECT: Duration = Duration::from_secs(10);
+
 /// Returns the directory and the providers. Tokens can name the policies that MinIO has built in.
 pub(super) fn sources(settings: SignInSettings) -> Result<IdentitySources, Error> {
     let built_in =
@@ -49,6 +52,11 @@ impl Job for DirectoryJob {
 
     fn pause(&self) -> Duration {
         self.interval
+    }
+
+    /// An error about one person or group lasts until an administrator acts. It must not cause pass after pass.
+    fn pause_after_error(&self) -> Duration {
+        if self.pass.has_ended { self.interval } else { RECONNECT }
     }
 
     fn sharing(&self) -> Sharing {

@@ -222,6 +222,8 @@ pub struct DirectoryPass {
     failure: Option<String>,
     /// Time since which the directory cannot be searched at all.
     outage: Option<Timestamp>,
+    /// `true` if the last step has ended a pass, even with an error.
+    pub has_ended: bool,
 }
 
 impl IamService {
@@ -259,6 +261,7 @@ impl IamService {
     #[doc(hidden)]
     pub async fn check_directory(&self, pass: &mut DirectoryPass) -> Result<bool, String> {
         let Some(directory) = &self.sources.directory else { return Ok(true) };
+        pass.has_ended = false;
         let prefix = identity_keys::external_user(SourceKind::Directory.mark());
         let rows = self.store.identities().scan::<ExternalUser>(prefix, pass.after.clone(), BATCH).await;
         let rows = rows.map_err(|error| error.to_string())?;
@@ -305,7 +308,11 @@ impl IamService {
         }
         session.close().await;
         match rows.len() < BATCH {
-            true => std::mem::take(pass).failure.map_or(Ok(true), Err),
+            true => {
+                let ended =
+                    std::mem::replace(pass, DirectoryPass { has_ended: true, ..DirectoryPass::default() });
+                ended.failure.map_or(Ok(true), Err)
+            }
             false => Ok(false),
         }
     }
