@@ -94,6 +94,9 @@ impl TrashId {
     /// Bit in the number of an entry that also counts for its metadata. Entries of earlier formats count only for their content.
     pub const CHARGED: u32 = 1 << 28;
 
+    /// Bit in the number of an entry whose version was deleted by its id. The people of a home or team folder do not see it.
+    pub const WITHDRAWN: u32 = 1 << 27;
+
     /// Returns whether the number has all of these bits.
     pub const fn has(self, bits: u32) -> bool {
         self.number & bits == bits

@@ -291,8 +291,10 @@ async fn a_home_with_versioning_has_one_history() {
     }
     ada.remove("old").await;
     set("Enabled").await;
-    ada.save("book", 3).await;
-    ada.save("book", 4).await;
+    for size in [3, 4] {
+        moment(&server).await;
+        ada.save("book", size).await;
+    }
     assert_eq!(ada.earlier("book").await, [1, 2, 3]);
     ada.remove("book").await;
     assert_eq!(ada.bin().await, BTreeMap::from([("book".to_owned(), 4), ("old".to_owned(), 9)]));
@@ -313,6 +315,39 @@ async fn a_home_with_versioning_has_one_history() {
     let mut earlier = ada.earlier("book").await;
     earlier.dedup();
     assert_eq!(earlier, [1, 2, 3, 4]);
+    moment(&server).await;
+    ada.save("book", 6).await;
+    ada.remove("book").await;
+    ada.call("POST", "restore", json!({ "keys": ["book"] })).await;
+    assert_eq!(ada.size_of("book").await, 6);
+}
+
+#[actix_rt::test]
+async fn people_do_not_get_a_version_that_was_deleted_by_its_id() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    let (file, enable) = (
+        format!("/{}/pay", ada.home),
+        b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>",
+    );
+    ada.save("pay", 1).await;
+    assert_eq!(server.send("PUT", &format!("/{}?versioning", ada.home), &[], enable).await.status, 200);
+    let mut ids = vec!["null".to_owned()];
+    for content in ["xx", "xxx"] {
+        ids.push(
+            server
+                .send("PUT", &file, &[], content.as_bytes())
+                .await
+                .header("x-amz-version-id")
+                .unwrap()
+                .to_owned(),
+        );
+    }
+    let delete =
+        async |id: &str| server.send("DELETE", &format!("{file}?versionId={id}"), &[], b"").await.status;
+    assert_eq!((delete(&ids[0]).await, ada.earlier("pay").await), (204, vec![2]));
+    assert_eq!((delete(&ids[1]).await, ada.earlier("pay").await), (204, vec![]));
+    assert_eq!((delete(&ids[2]).await, ada.bin().await.len()), (204, 0));
 }
 
 #[actix_rt::test]

@@ -144,12 +144,12 @@ impl DeletedFiles {
 }
 
 /// Returns the deleted file that the trash lists for a key. The marker of a folder that exists again is of no use. With versioning,
-/// a restore leaves no entry, so only the content shows it.
+/// the earlier files of a key that is taken are among its versions.
 fn listed_file(history: &KeyHistory, has_versions: bool) -> Option<&TrashEntry> {
-    let file = history.deleted_files().next()?;
-    let is_back =
-        history.is_taken() && is_folder(&file.name.key) || has_versions && history.has_content_of(file);
-    (!is_back).then_some(file)
+    history
+        .deleted_files()
+        .next()
+        .filter(|file| !(history.is_taken() && (has_versions || is_folder(&file.name.key))))
 }
 
 /// Returns whether deleted and overwritten files become versions. Lifecycle rules decide how long those stay.
@@ -317,7 +317,11 @@ impl FileLayer<'_> {
         let current = self.store().objects().get(bucket.id(), &object_key(key)?).await?;
         let current = current.ok_or_else(|| Error::no_such_key(key))?.record.head;
         let mut versions = Vec::new();
-        for entry in self.store().trash().versions(bucket.id(), key).await? {
+        let all = match has_versions(bucket)? {
+            true => self.store().trash().versions_of_key(bucket.id(), key).await?,
+            false => self.store().trash().versions(bucket.id(), key).await?,
+        };
+        for entry in all {
             let is_other = entry.version.record.head.etag != current.etag;
             if is_other
                 && !versions.iter().any(|later| repeats(later, &entry))

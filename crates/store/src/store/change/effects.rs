@@ -269,7 +269,10 @@ impl<'a> KeyChange<'a> {
         store.charges().discharge_version(self.rows(), (key.bucket, owner), record).await?;
         Receipt::delete_restore(self.rows(), key.bucket, key.key, &record.head);
         let is_rename = self.cause.is_rename();
-        self.release(record, kind).await?;
+        let is_withdrawn = removal == Removal::Deleted
+            && key.versioning != Versioning::Never
+            && folder_marks::has_marks(key.bucket());
+        self.release(record, kind, if is_withdrawn { TrashId::WITHDRAWN } else { 0 }).await?;
         let Some(origin) = self.cause.origin() else { return Ok(()) };
         if removal != Removal::Overwritten && !is_rename && store.audit().audits_deletes() {
             self.attempt.deleted.push(record.head.version);
@@ -282,12 +285,17 @@ impl<'a> KeyChange<'a> {
         Ok(())
     }
 
-    /// Gives the content of a removed version to an entry of this kind in the trash, or to the jobs that delete it.
-    async fn release(&mut self, version: &records::Object, kind: Option<TrashKind>) -> Result<(), Error> {
+    /// Gives the content of a removed version to an entry of this kind and with these bits in the trash, or to the jobs that delete it.
+    async fn release(
+        &mut self,
+        version: &records::Object,
+        kind: Option<TrashKind>,
+        bits: u32,
+    ) -> Result<(), Error> {
         let (objects, key, (trash, least)) = (self.store.objects(), self.key, self.trash_for(version));
         if let Some(entry) = kind.zip(trash.keep_of(key.bucket())?.max(least)) {
             // Its future would enlarge that of every request.
-            return Box::pin(trash.keep_version(self.rows(), key, version, entry)).await;
+            return Box::pin(trash.marking(bits).keep_version(self.rows(), key, version, entry)).await;
         }
         let has_files =
             objects.release_content(self.rows(), || key.owner(version.head.version), version).await?;

@@ -248,6 +248,12 @@ impl TrashEntry {
             && !self.version.record.head.is_delete_marker
     }
 
+    /// Returns whether the entry has a version that was deleted by its id. Before format 14, only the id of the version shows that.
+    pub(super) fn is_withdrawn(&self) -> bool {
+        self.name.id.has(TrashId::WITHDRAWN)
+            || self.is_removal() && !self.version.record.head.version.is_null()
+    }
+
     /// Returns whether the entry records that a restore has brought an object back.
     pub(super) fn is_restore(&self) -> bool {
         self.name.id.kind == TrashKind::Added && self.renamed_from().is_none()

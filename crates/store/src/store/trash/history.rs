@@ -24,7 +24,7 @@ use crate::store::trash::entries::TrashEntry;
 use crate::store::trash::entries::write_rows;
 
 /// Number of earlier versions that a file shows.
-const VERSIONS_MAX: usize = 200;
+pub(super) const VERSIONS_MAX: usize = 200;
 
 /// Number of renames that the list of versions follows.
 const RENAMES_MAX: usize = 64;
@@ -70,7 +70,6 @@ impl Trash<'_> {
         // Windows creates a file empty before it writes the content.
         let is_placeholder =
             |entry: &TrashEntry| entry.version.record.head.size == 0 && is_temporary(&entry.name.key);
-        let mut all = self.noncurrent_versions(bucket, key).await?;
         let (mut entries, mut next) = (Vec::new(), VecDeque::from([(key.to_owned(), FileAt::Now)]));
         for _ in 0..=RENAMES_MAX {
             let Some(place) = next.pop_front() else { break };
@@ -79,9 +78,8 @@ impl Trash<'_> {
         let mut versions =
             Vec::from_iter(entries.into_iter().filter(|entry| entry.is_removal() && !is_placeholder(entry)));
         versions.sort_by_key(|entry| std::cmp::Reverse(entry.name.id));
-        all.extend(versions);
-        all.truncate(VERSIONS_MAX);
-        Ok(all)
+        versions.truncate(VERSIONS_MAX);
+        Ok(versions)
     }
 
     /// Returns the entries that a file has got at one key, and adds the places of its earlier entries to `next`. A file that was

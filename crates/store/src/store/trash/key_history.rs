@@ -130,7 +130,7 @@ impl KeyHistory {
         for (index, entry) in self.entries.iter().enumerate().rev() {
             let (is_purged, has_content) = &mut later[self.files[index]];
             *is_purged |= self.is_purge(index);
-            if *is_purged || entry.name.id.kind == TrashKind::Purged {
+            if *is_purged || entry.name.id.kind == TrashKind::Purged || entry.is_withdrawn() {
                 stages[index] = TrashStage::Purged;
             } else if entry.is_removal() && !*has_content {
                 // Before format 14, a deletion had the same kind as an overwrite.
@@ -158,11 +158,6 @@ impl KeyHistory {
     /// Returns the key, or the empty text if it has no entries.
     pub fn key(&self) -> &str {
         self.entries.first().map_or("", |entry| &entry.name.key)
-    }
-
-    /// Returns whether the current object has the content of an entry.
-    pub fn has_content_of(&self, entry: &TrashEntry) -> bool {
-        self.current.as_ref().is_some_and(|current| current.head.etag == entry.version.record.head.etag)
     }
 
     /// Returns whether a file has the key now.

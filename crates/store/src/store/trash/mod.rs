@@ -68,9 +68,9 @@ impl Store {
 }
 
 impl Trash<'_> {
-    /// Returns the trash whose new entries have these bits of [`TrashId`] in their numbers.
+    /// Returns the trash whose new entries also have these bits of [`TrashId`] in their numbers.
     pub(in crate::store) const fn marking(self, origin: u32) -> Self {
-        Self { origin, ..self }
+        Self { origin: self.origin | origin, ..self }
     }
 
     /// Returns the time for which a bucket keeps new entries, or `None` if its trash is off.
@@ -182,7 +182,7 @@ impl Trash<'_> {
     }
 
     fn new_id(self, kind: TrashKind) -> TrashId {
-        let number = self.store.commits.trash_counter.fetch_add(1, Ordering::Relaxed) % TrashId::CHARGED;
+        let number = self.store.commits.trash_counter.fetch_add(1, Ordering::Relaxed) % TrashId::WITHDRAWN;
         TrashId { at: self.store.clock.now(), number: number | self.origin, kind }
     }
 }

@@ -6,6 +6,8 @@ use std::cmp::Reverse;
 
 use super::Trash;
 use super::entries::TrashEntry;
+use super::history::VERSIONS_MAX;
+use super::key_history::TrashStage;
 use super::pages::PAGE;
 use crate::base::BucketId;
 use crate::meta::RowKey;
@@ -38,12 +40,14 @@ fn as_entries((bucket, key): (BucketId, &str), latest: &Object, mut older: Vec<O
     older.iter().zip(successors).map(entry).filter(TrashEntry::is_removal).collect()
 }
 
-/// Joins a page of files that delete markers hide with a page of the trash. The first has the later file of a key.
+/// Joins a page of files that delete markers hide with a page of the trash. Of two files with one key, the newer one stays:
+/// while versioning is suspended, a deletion puts the null version into the trash.
 pub fn join_pages((mut hidden, next_hidden): EntryPage, (trashed, next_trashed): EntryPage) -> EntryPage {
     let next = next_hidden.into_iter().chain(next_trashed).min();
     hidden.extend(trashed);
     hidden.retain(|entry| next.as_ref().is_none_or(|last| entry.name.key <= *last));
-    hidden.sort_by(|one, other| one.name.key.cmp(&other.name.key));
+    let age = |entry: &TrashEntry| Reverse((entry.version.record.head.modified, entry.name.id.at));
+    hidden.sort_by(|one, other| one.name.key.cmp(&other.name.key).then(age(one).cmp(&age(other))));
     hidden.dedup_by(|later, first| later.name.key == first.name.key);
     (hidden, next)
 }
@@ -77,12 +81,20 @@ impl Trash<'_> {
         Ok((files, next))
     }
 
-    /// Returns the noncurrent versions of a key, newest first. They include earlier files with this key, which the bin cannot show.
-    pub(super) async fn noncurrent_versions(
-        self,
-        bucket: BucketId,
-        key: &str,
-    ) -> Result<Vec<TrashEntry>, Error> {
+    /// Returns the earlier versions of a key in a bucket with versioning, newest first. They include the earlier files with this key,
+    /// which the bin cannot show.
+    pub async fn versions_of_key(self, bucket: BucketId, key: &str) -> Result<Vec<TrashEntry>, Error> {
+        let (mut all, history) = (self.versions(bucket, key).await?, self.history(bucket, key).await?);
+        all.retain(|entry| entry.name.key != key);
+        let visible = history.in_stage(TrashStage::Bin).chain(history.in_stage(TrashStage::History));
+        all.extend(visible.filter(|entry| entry.is_removal()).cloned());
+        all.extend(self.noncurrent_versions(bucket, key).await?);
+        all.sort_by_key(|entry| Reverse((entry.version.record.head.modified, entry.name.id.at)));
+        all.truncate(VERSIONS_MAX);
+        Ok(all)
+    }
+
+    async fn noncurrent_versions(self, bucket: BucketId, key: &str) -> Result<Vec<TrashEntry>, Error> {
         let rows = self.version_rows(keys::versions_of(bucket, key), None).await?;
         let older = Vec::from_iter(rows.into_iter().map(|(_, version)| version));
         if older.is_empty() {
