@@ -236,9 +236,10 @@ impl<'a> KeyChange<'a> {
         if self.attempt.is_client_write && transition.gains_object() {
             Box::pin(self.require_place_in_tree()).await?;
         }
-        let from = transition.renamed_from();
-        if (self.attempt.is_client_write || from.is_some()) && transition.gains_object() && self.keeps_files()
-        {
+        // With versioning, a rename does not name its source.
+        let (from, is_new) =
+            (transition.renamed_from(), self.attempt.is_client_write && !self.cause.is_rename());
+        if (is_new || from.is_some()) && transition.gains_object() && folder_marks::has_marks(key.bucket()) {
             Box::pin(store.sharing().return_from_backup(self.rows(), (key.bucket, key.key.as_str()), from))
                 .await?;
         }
