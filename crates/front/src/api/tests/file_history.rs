@@ -372,6 +372,7 @@ async fn erasing_a_key_leaves_its_content_under_no_earlier_key() {
     let ada = server.registered("ada", 1000).await;
     ada.save("first", 7).await;
     ada.remove("first").await;
+    ada.save("first", 8).await;
     ada.save("first", 10).await;
     ada.rename_over("first", "second").await;
     ada.rename_over("second", "third").await;

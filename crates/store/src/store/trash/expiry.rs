@@ -10,6 +10,7 @@ use crate::meta::Expect;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records::BucketTrash;
@@ -104,23 +105,15 @@ impl Trash<'_> {
         let is_exact = matches!(keys, KeySelection::Exact(_));
         let (mut known, mut copies) =
             (HashSet::<_>::from_iter(entries.iter().map(|it| it.name.entry())), Vec::new());
-        for entry in
-            entries.iter().filter(|it| it.renamed_from().is_some_and(|from| is_exact || is_temporary(from)))
-        {
-            let mut arrival = Some(entry.clone());
-            while let Some(later) = arrival.take() {
-                let Some(departure) =
-                    self.departure_of(&later).await?.filter(|it| known.insert(it.name.entry()))
-                else {
-                    break;
-                };
-                if is_exact {
-                    arrival =
-                        self.arrival_before(&departure).await?.filter(|it| known.insert(it.name.entry()));
-                }
-                copies.push(departure);
-                copies.extend(arrival.clone());
-            }
+        let is_followed =
+            |it: &&TrashEntry| it.renamed_from().is_some_and(|from| is_exact || is_temporary(from));
+        let mut arrivals = Vec::from_iter(entries.iter().filter(is_followed).cloned());
+        while let Some(arrival) = arrivals.pop() {
+            let Some(departure) = self.departure_of(&arrival).await? else { continue };
+            let mut found = if is_exact { self.entries_with(&departure).await? } else { vec![departure] };
+            found.retain(|it| known.insert(it.name.entry()));
+            arrivals.extend(found.iter().filter(is_followed).cloned());
+            copies.extend(found.into_iter().rev());
         }
         Ok(copies)
     }
@@ -136,14 +129,31 @@ impl Trash<'_> {
             .filter(|it| it.name.id.kind == TrashKind::Renamed && it.name.id.at.since(id.at) < SAME_COMMIT))
     }
 
-    /// Returns the rename that has brought the content of an entry to its key, if it was not written there.
-    async fn arrival_before(self, entry: &TrashEntry) -> Result<Option<TrashEntry>, Error> {
-        let TrashKey { bucket, key, id } = &entry.name;
-        let earlier =
-            self.history_at(*bucket, key, *id).await?.entries.into_iter().filter(|it| it.name.id < *id);
-        let last =
-            earlier.rev().find(|it| !matches!(it.name.id.kind, TrashKind::Changed | TrashKind::Purged));
-        Ok(last.filter(|it| it.renamed_from().is_some()))
+    /// Returns a departure with the entries that go with it, oldest first. In a home or team folder, these are all entries of its file
+    /// at this key, whose versions would otherwise count as deleted files. Elsewhere it is only the arrival of the same content.
+    async fn entries_with(self, departure: &TrashEntry) -> Result<Vec<TrashEntry>, Error> {
+        let TrashKey { bucket, key, id } = &departure.name;
+        let history = self.history_at(*bucket, key, *id).await?;
+        let Some(last) = history.entries.iter().position(|it| it.name.id == *id) else {
+            return Ok(vec![departure.clone()]);
+        };
+        let until = TrashId { kind: TrashKind::Purged, ..*id };
+        let is_of_file = |(index, it): &(usize, &TrashEntry)| {
+            it.name.id <= until && it.name.id.has(TrashId::CHARGED) && history.is_one_file(*index, last)
+        };
+        if id.has(TrashId::CHARGED) {
+            return Ok(history
+                .entries
+                .iter()
+                .enumerate()
+                .filter(is_of_file)
+                .map(|(_, it)| it.clone())
+                .collect());
+        }
+        let before = history.entries[..last]
+            .iter()
+            .rfind(|it| !matches!(it.name.id.kind, TrashKind::Changed | TrashKind::Purged));
+        Ok(before.filter(|it| it.renamed_from().is_some()).into_iter().chain([departure]).cloned().collect())
     }
 
     /// Deletes entries of one bucket, and moves its horizon forward to this time.
