@@ -13,6 +13,7 @@ use super::login;
 use super::login_profile;
 use super::name::Name;
 use super::people::profile;
+use super::setup_key;
 use super::share_link;
 use crate::auth::Secret;
 use crate::s3::error_code::ErrorCode;
@@ -52,6 +53,7 @@ async fn revoke_credentials(
             ));
         }
         for id in access_key::ids(transaction, name).await? {
+            setup_key::record_leak(transaction, &id).await?;
             access_key::remove(transaction, name, &id);
         }
         login_profile::replace(&mut login, hash, call.service.clock.now());

@@ -1,8 +1,10 @@
 //! Remembers which secret a setup file has given to an access key, so that the file does not bring back a revoked key.
 
 use super::Error;
+use super::IamService;
 use super::access_key::TargetUser;
 use super::context::IamContext;
+use super::transaction::IamTransaction;
 use crate::auth::Secret;
 use crate::store::RowKey;
 use crate::store::identity_keys;
@@ -19,10 +21,38 @@ pub(crate) struct SetupKey<'a> {
     pub(crate) secret: &'a Secret,
 }
 
+fn leaked_row(service: &IamService, id: &str, secret: &Secret) -> RowKey {
+    identity_keys::import_origin(
+        "leaked-key",
+        &format!("{id}-{:016x}", service.root.master_key.fingerprint(secret.expose())),
+    )
+}
+
+/// Records that an intruder may know the secret of a key. An earlier export has it too, although no file has applied it.
+pub(super) async fn record_leak(transaction: &mut IamTransaction<'_>, id: &str) -> Result<(), Error> {
+    let (service, key) =
+        (transaction.call.service, transaction.read::<AccessKey>(identity_keys::access_key(id)).await?);
+    // A key whose secret cannot be decrypted must still be revoked.
+    if let Some(secret) = key.and_then(|key| service.decrypt_secret(id, &key.secret).ok()) {
+        let empty = ImportOrigin {
+            id: String::new(),
+            source: String::new(),
+            entry: String::new(),
+            state: String::new(),
+        };
+        transaction.put_row(leaked_row(service, id, &secret), &empty);
+    }
+    Ok(())
+}
+
 impl SetupKey<'_> {
-    /// Returns whether a setup file has applied this key before, and it was deleted or got another secret since.
+    /// Returns whether this secret has ended with a compromise of its user. Or whether a setup file has applied it before, and the key
+    /// was deleted or got another secret since.
     pub(crate) async fn is_revoked(&self, call: &IamContext<'_>) -> Result<bool, Error> {
         let service = call.service;
+        if service.record::<ImportOrigin>(&leaked_row(service, self.id, self.secret)).await?.is_some() {
+            return Ok(true);
+        }
         if service.record::<ImportOrigin>(&self.row()).await? != Some(self.origin(call).await?) {
             return Ok(false);
         }

@@ -7,6 +7,9 @@ use super::Server;
 use super::actors::PASSWORD;
 use super::actors::signed_in;
 use super::sharing::caller;
+use crate::iam::IamContext;
+use crate::iam::Name;
+use crate::iam::revocation;
 use crate::ops::setup;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
@@ -49,6 +52,23 @@ async fn an_entry_applies_to_a_name_that_an_administrator_has_chosen() {
         server.apply(reader(name, &Value::Null)).await.unwrap();
         assert!(server.reads(&server.password_session(name, PASSWORD).await.unwrap()).await, "{name}");
     }
+}
+
+#[actix_rt::test]
+async fn no_file_brings_back_a_secret_that_has_ended_with_a_compromise() {
+    let server = Server::with_file().await;
+    let works_after = async |secret: &str| {
+        let mut file = reader("ann", &Value::Null);
+        file["key"] = json!([{ "user": "ann", "access_key": "ANN", "secret_key": secret }]);
+        server.apply(file).await.unwrap();
+        server.reads(&caller("ANN", secret, None)).await
+    };
+    assert!(works_after("leaked-secret").await);
+    let (operator, ann) =
+        (server.service.operator("DeleteUser", None), Name::new("ann", Name::SHORT).unwrap());
+    let call = IamContext::new(server.service.iam(), &operator, revocation::ACTION).unwrap();
+    Box::pin(revocation::revoke(&call, &ann)).await.unwrap();
+    assert!(works_after("second-secret").await && !works_after("leaked-secret").await);
 }
 
 #[actix_rt::test]
