@@ -204,12 +204,13 @@ async fn add_replication_targets(state: &AdminState, survey: &mut Survey) -> Res
     Ok(())
 }
 
-/// Returns whether the sender is the root user of the deployment.
+/// Returns whether the sender is the root user of the deployment, and has no policy that limits its key.
 fn is_root(sender: Sender<'_>) -> bool {
     match sender {
         Sender::Operator(_) => true,
         Sender::Administrator(context) => {
             context.identity.caller().is_some_and(|caller| caller.is_operator())
+                && context.permissions.sessions.is_empty()
         }
     }
 }
