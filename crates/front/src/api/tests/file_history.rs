@@ -385,6 +385,20 @@ async fn erasing_a_key_leaves_its_content_under_no_earlier_key() {
 }
 
 #[actix_rt::test]
+async fn erasing_a_key_spares_the_versions_of_a_file_that_has_passed_through_it() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    ada.save("first", 1).await;
+    ada.save("first", 2).await;
+    ada.rename_over("first", "second").await;
+    ada.rename_over("second", "third").await;
+    let store = &server.fixture.store;
+    let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap().record.id;
+    store.trash().empty((home, KeySelection::Exact("second")), moment(&server).await, None).await.unwrap();
+    assert_eq!(store.trash().selected(home, KeySelection::Exact("first"), None, 10).await.unwrap().len(), 2);
+}
+
+#[actix_rt::test]
 async fn saves_thin_out_the_versions_and_never_the_oldest() {
     for by_rename in [false, true] {
         let server = Server::new();

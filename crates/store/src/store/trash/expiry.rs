@@ -32,6 +32,23 @@ const PARTS_PER_COMMIT: usize = 2000;
 /// Longest time between the two entries of one rename.
 const SAME_COMMIT: Duration = Duration::from_secs(1);
 
+/// Returns whether the entries of a key after the arrival of a file show that it was deleted there, and has not returned.
+fn ends_in_deletion(later: &[TrashEntry]) -> bool {
+    // Only the entries of homes and team folders tell an overwrite from a deletion.
+    let is_end = |it: &TrashEntry| match it.name.id.kind {
+        TrashKind::Removed => !it.name.id.has(TrashId::CHARGED),
+        kind => kind.has_content(),
+    };
+    let is_undone = |index: usize| {
+        later[index + 1..]
+            .iter()
+            .find(|it| it.name.id.kind != TrashKind::Purged)
+            .is_some_and(TrashEntry::is_restore)
+    };
+    let end = (0..later.len()).find(|index| is_end(&later[*index]) && !is_undone(*index));
+    end.is_some_and(|index| later[index].name.id.kind != TrashKind::Renamed)
+}
+
 impl Trash<'_> {
     /// Returns the id and the name of the next bucket that has entries, in the order of ids. It may have been deleted.
     pub async fn next_bucket(self, after: Option<BucketId>) -> Result<Option<(BucketId, String)>, Error> {
@@ -95,8 +112,8 @@ impl Trash<'_> {
         Ok((self.delete_entries(&all, horizon).await?, next))
     }
 
-    /// Returns the further entries that renames have left of these contents, newest first. One key leads to all its earlier
-    /// keys. A prefix leads only to temporary ones, which no operator knows.
+    /// Returns the further entries that renames have left of these contents, newest first. A file that was deleted at one selected key
+    /// leads to all its earlier keys. Other files lead only to temporary ones, which no operator knows.
     async fn earlier_copies(
         self,
         keys: KeySelection<'_>,
@@ -105,15 +122,17 @@ impl Trash<'_> {
         let is_exact = matches!(keys, KeySelection::Exact(_));
         let (mut known, mut copies) =
             (HashSet::<_>::from_iter(entries.iter().map(|it| it.name.entry())), Vec::new());
-        let is_followed =
-            |it: &&TrashEntry| it.renamed_from().is_some_and(|from| is_exact || is_temporary(from));
-        let mut arrivals = Vec::from_iter(entries.iter().filter(is_followed).cloned());
-        while let Some(arrival) = arrivals.pop() {
-            let Some(departure) = self.departure_of(&arrival).await? else { continue };
-            let mut found = if is_exact { self.entries_with(&departure).await? } else { vec![departure] };
-            found.retain(|it| known.insert(it.name.entry()));
-            arrivals.extend(found.iter().filter(is_followed).cloned());
-            copies.extend(found.into_iter().rev());
+        for (index, entry) in entries.iter().enumerate() {
+            let Some(from) = entry.renamed_from() else { continue };
+            let is_whole = is_exact && ends_in_deletion(&entries[index + 1..]);
+            let mut arrivals = Vec::from_iter((is_whole || is_temporary(from)).then(|| entry.clone()));
+            while let Some(arrival) = arrivals.pop() {
+                let Some(departure) = self.departure_of(&arrival).await? else { continue };
+                let mut found = if is_whole { self.entries_with(&departure).await? } else { vec![departure] };
+                found.retain(|it| known.insert(it.name.entry()));
+                arrivals.extend(found.iter().filter(|it| it.renamed_from().is_some()).cloned());
+                copies.extend(found.into_iter().rev());
+            }
         }
         Ok(copies)
     }
