@@ -318,6 +318,7 @@ async fn a_home_with_versioning_has_one_history() {
     moment(&server).await;
     ada.save("book", 6).await;
     ada.remove("book").await;
+    ada.remove("book").await;
     ada.call("POST", "restore", json!({ "keys": ["book"] })).await;
     assert_eq!(ada.size_of("book").await, 6);
 }

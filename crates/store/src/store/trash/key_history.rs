@@ -136,7 +136,7 @@ impl KeyHistory {
                 // Before format 14, a deletion had the same kind as an overwrite.
                 stages[index] = TrashStage::Bin;
             }
-            *has_content |= entry.name.id.kind.has_content();
+            *has_content |= entry.name.id.kind.has_content() && !entry.version.record.head.is_delete_marker;
         }
         // Of the temporary files with one name, only the last is worth its room in the bin.
         if self.entries.first().is_some_and(|entry| is_temporary(&entry.name.key)) {
