@@ -63,6 +63,23 @@ impl TrashKind {
     }
 }
 
+bitflags::bitflags! {
+    /// Properties of an entry. They share a byte with its kind, in bits that are zero in the formats before 14.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+    pub struct TrashFlags: u8 {
+        /// A standby has written the entry itself. The entry of the primary for the same change replaces it.
+        const PROVISIONAL = 1 << 7;
+        /// A comparison with the primary has written it. The primary may never have had what it keeps.
+        const COMPARED = 1 << 6;
+        /// Its version came from the primary, so the true time of the change is earlier, and unknown.
+        const UNDATED = 1 << 5;
+        /// It counts for its metadata as well as for its content.
+        const CHARGED = 1 << 4;
+        /// Its version was deleted by its id. The people of a home or team folder do not see it.
+        const WITHDRAWN = 1 << 3;
+    }
+}
+
 /// Id of an entry. Ids are in the order of time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TrashId {
@@ -70,6 +87,7 @@ pub struct TrashId {
     pub at: Timestamp,
     /// Orders the changes of one millisecond.
     pub number: u32,
+    pub flags: TrashFlags,
     pub kind: TrashKind,
 }
 
@@ -82,44 +100,32 @@ pub struct TrashKey {
 }
 
 impl TrashId {
-    /// Bit in the number of an entry that a standby has written itself. The entry of the primary for the same change replaces it.
-    pub const PROVISIONAL: u32 = 1 << 31;
-
-    /// Further bit of such an entry if a comparison has written it. The primary may never have had what it keeps.
-    pub const COMPARED: u32 = 1 << 30;
-
-    /// Further bit if its version came from the primary. The true time of the change is then earlier, and unknown.
-    pub const UNDATED: u32 = 1 << 29;
-
-    /// Bit in the number of an entry that also counts for its metadata. Entries of earlier formats count only for their content.
-    pub const CHARGED: u32 = 1 << 28;
-
-    /// Bit in the number of an entry whose version was deleted by its id. The people of a home or team folder do not see it.
-    pub const WITHDRAWN: u32 = 1 << 27;
-
-    /// Returns whether the number has all of these bits.
-    pub const fn has(self, bits: u32) -> bool {
-        self.number & bits == bits
+    /// Returns whether the entry has all of these flags.
+    pub const fn has(self, flags: TrashFlags) -> bool {
+        self.flags.contains(flags)
     }
 
     /// Returns whether a standby has written the entry itself.
     pub const fn is_provisional(self) -> bool {
-        self.has(Self::PROVISIONAL)
+        self.has(TrashFlags::PROVISIONAL)
     }
 
     fn to_bytes(self) -> Vec<u8> {
-        [&self.at.as_millis().to_be_bytes()[..], &self.number.to_be_bytes(), &[self.kind as u8]].concat()
+        let last = self.flags.bits() | self.kind as u8;
+        [&self.at.as_millis().to_be_bytes()[..], &self.number.to_be_bytes(), &[last]].concat()
     }
 
     fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (at, rest) = bytes.split_first_chunk()?;
-        let (number, kind) = rest.split_first_chunk()?;
+        let (number, &[last]) = rest.split_first_chunk()? else { return None };
+        let flags = TrashFlags::from_bits_truncate(last);
         use TrashKind as K;
         let kinds = [K::Removed, K::Changed, K::Added, K::Renamed, K::Deleted, K::Purged];
         Some(Self {
             at: Timestamp::from_millis(u64::from_be_bytes(*at)),
             number: u32::from_be_bytes(*number),
-            kind: kinds.into_iter().find(|known| kind == [*known as u8])?,
+            flags,
+            kind: kinds.into_iter().find(|known| last == flags.bits() | *known as u8)?,
         })
     }
 }
@@ -262,3 +268,7 @@ pub fn buckets(name: Option<&str>) -> RowKey {
         |name| SystemRow::TrashedBucket.key(format_args!("{name}/")),
     )
 }
+
+#[cfg(test)]
+#[path = "trash_tests.rs"]
+mod tests;

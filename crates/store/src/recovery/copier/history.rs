@@ -10,7 +10,7 @@ use crate::base::Timestamp;
 use crate::meta::Expect;
 use crate::meta::Transaction;
 use crate::meta::keys::trash;
-use crate::meta::keys::trash::TrashId;
+use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
@@ -54,7 +54,7 @@ fn replaces(kind: TrashKind, object: &records::Object, other: &TrashEntry, is_ex
     match (kind, other.name.id.kind) {
         (kind, other_kind) if kind.has_content() && other_kind.has_content() => {
             is_same_version(object, record)
-                && (has_same_metadata || !is_exact && !other.name.id.has(TrashId::COMPARED))
+                && (has_same_metadata || !is_exact && !other.name.id.has(TrashFlags::COMPARED))
         }
         (K::Changed, K::Changed) => object.head.version == record.head.version && has_same_metadata,
         _ => false,
@@ -161,7 +161,7 @@ impl EntryCopier<'_> {
             return Ok(None);
         }
         let stands_in = |TrashEntry { name: own, version }: &TrashEntry| match (name.id.kind, own.id.kind) {
-            _ if !own.id.is_provisional() || own.id.has(TrashId::COMPARED) => false,
+            _ if !own.id.is_provisional() || own.id.has(TrashFlags::COMPARED) => false,
             (kind, TrashKind::Removed) if kind.has_content() => version.record.head.modified <= name.id.at,
             (kind, own) => kind == own,
         };

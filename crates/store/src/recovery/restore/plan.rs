@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::base::Timestamp;
 use crate::base::VersionId;
-use crate::meta::keys::trash::TrashId;
+use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::s3::object_lock::Retention;
@@ -36,7 +36,7 @@ impl LaterChanges {
     /// Adds the next entry of the trash. Entries must come oldest first.
     pub(super) fn add(&mut self, TrashEntry { name, version }: TrashEntry) {
         // The primary has emptied its own entry, so the change was before the horizon.
-        if name.id.has(TrashId::PROVISIONAL | TrashId::UNDATED) {
+        if name.id.has(TrashFlags::PROVISIONAL | TrashFlags::UNDATED) {
             return;
         }
         let changes = self.0.entry(identity(version.record.head.version)).or_default();

@@ -20,7 +20,7 @@ use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::UsageDelta;
 use crate::meta::keys;
-use crate::meta::keys::trash::TrashId;
+use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::s3::versioning::Versioning;
@@ -273,7 +273,8 @@ impl<'a> KeyChange<'a> {
         let is_withdrawn = removal == Removal::Deleted
             && key.versioning != Versioning::Never
             && folder_marks::has_marks(key.bucket());
-        self.release(record, kind, if is_withdrawn { TrashId::WITHDRAWN } else { 0 }).await?;
+        self.release(record, kind, if is_withdrawn { TrashFlags::WITHDRAWN } else { TrashFlags::empty() })
+            .await?;
         let Some(origin) = self.cause.origin() else { return Ok(()) };
         if removal != Removal::Overwritten && !is_rename && store.audit().audits_deletes() {
             self.attempt.deleted.push(record.head.version);
@@ -286,17 +287,17 @@ impl<'a> KeyChange<'a> {
         Ok(())
     }
 
-    /// Gives the content of a removed version to an entry of this kind and with these bits in the trash, or to the jobs that delete it.
+    /// Gives the content of a removed version to an entry of this kind and with these flags in the trash, or to the jobs that delete it.
     async fn release(
         &mut self,
         version: &records::Object,
         kind: Option<TrashKind>,
-        bits: u32,
+        flags: TrashFlags,
     ) -> Result<(), Error> {
         let (objects, key, (trash, least)) = (self.store.objects(), self.key, self.trash_for(version));
         if let Some(entry) = kind.zip(trash.keep_of(key.bucket())?.max(least)) {
             // Its future would enlarge that of every request.
-            return Box::pin(trash.marking(bits).keep_version(self.rows(), key, version, entry)).await;
+            return Box::pin(trash.with_flags(flags).keep_version(self.rows(), key, version, entry)).await;
         }
         let has_files =
             objects.release_content(self.rows(), || key.owner(version.head.version), version).await?;
@@ -310,13 +311,13 @@ impl<'a> KeyChange<'a> {
     /// Returns the trash that keeps a version or its earlier metadata, and the time for which it does so in any case.
     fn trash_for(&self, version: &records::Object) -> (Trash<'a>, Option<Duration>) {
         let Cause::Copy(rules) = self.cause else { return (self.store.trash(), None) };
-        let bits = [
-            (rules.is_from_primary, TrashId::PROVISIONAL),
-            (rules.keep_at_least.is_some(), TrashId::COMPARED),
-            (rules.undated_after.is_some_and(|time| version.head.modified > time), TrashId::UNDATED),
+        let flags = [
+            (rules.is_from_primary, TrashFlags::PROVISIONAL),
+            (rules.keep_at_least.is_some(), TrashFlags::COMPARED),
+            (rules.undated_after.is_some_and(|time| version.head.modified > time), TrashFlags::UNDATED),
         ];
-        let bits = bits.into_iter().filter(|(is_set, _)| *is_set).map(|(_, bit)| bit).sum();
-        (self.store.trash().marking(bits), rules.keep_at_least)
+        let flags = flags.into_iter().filter(|(is_set, _)| *is_set).map(|(_, flag)| flag).collect();
+        (self.store.trash().with_flags(flags), rules.keep_at_least)
     }
 
     async fn update_version(

@@ -11,6 +11,7 @@ use crate::meta::Transaction;
 use crate::meta::UsageDelta;
 use crate::meta::keys;
 use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
@@ -169,7 +170,7 @@ impl Trash<'_> {
     ) -> RowKey {
         let (bucket, mut id) = (versioned_key.bucket(), self.new_id(kind));
         if has_marks(bucket) {
-            id.number |= TrashId::CHARGED;
+            id.flags |= TrashFlags::CHARGED;
         }
         let name = TrashKey { bucket: bucket.id, key: versioned_key.key.as_str().to_owned(), id };
         write_rows(
@@ -250,7 +251,7 @@ impl TrashEntry {
 
     /// Returns whether the entry has a version that was deleted by its id. Before format 14, only the id of the version shows that.
     pub(super) fn is_withdrawn(&self) -> bool {
-        self.name.id.has(TrashId::WITHDRAWN)
+        self.name.id.has(TrashFlags::WITHDRAWN)
             || self.is_removal() && !self.version.record.head.version.is_null()
     }
 
@@ -282,7 +283,7 @@ impl TrashEntry {
 
 /// Returns the size for which an entry counts. In a home or team folder, large metadata counts as it does for the quota.
 pub fn counted_bytes(id: TrashId, object: &records::Object) -> u64 {
-    id.kind.content_bytes(object) + if id.has(TrashId::CHARGED) { version_bytes(object) } else { 0 }
+    id.kind.content_bytes(object) + if id.has(TrashFlags::CHARGED) { version_bytes(object) } else { 0 }
 }
 
 /// Adds the rows of an entry to a transaction, without its content. Returns the key of the entry.

@@ -10,6 +10,7 @@ use crate::meta::Expect;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
@@ -36,7 +37,7 @@ const SAME_COMMIT: Duration = Duration::from_secs(1);
 fn ends_in_deletion(later: &[TrashEntry]) -> bool {
     // Only the entries of homes and team folders tell an overwrite from a deletion.
     let is_end = |it: &TrashEntry| match it.name.id.kind {
-        TrashKind::Removed => !it.name.id.has(TrashId::CHARGED),
+        TrashKind::Removed => !it.name.id.has(TrashFlags::CHARGED),
         kind => kind.has_content(),
     };
     let is_undone = |index: usize| {
@@ -158,9 +159,9 @@ impl Trash<'_> {
         };
         let until = TrashId { kind: TrashKind::Purged, ..*id };
         let is_of_file = |(index, it): &(usize, &TrashEntry)| {
-            it.name.id <= until && it.name.id.has(TrashId::CHARGED) && history.is_one_file(*index, last)
+            it.name.id <= until && it.name.id.has(TrashFlags::CHARGED) && history.is_one_file(*index, last)
         };
-        if id.has(TrashId::CHARGED) {
+        if id.has(TrashFlags::CHARGED) {
             return Ok(history
                 .entries
                 .iter()

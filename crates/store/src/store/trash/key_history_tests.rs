@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::base::BucketId;
+use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashKey;
 use crate::store::Object;
 use crate::store::fixture::Fixture;
@@ -34,7 +35,11 @@ fn history(words: &str) -> KeyHistory {
             }
         };
         at = at.plus(Duration::from_secs(u64::from(kind != TrashKind::Purged)));
-        let name = TrashKey { bucket: BucketId(1), key: "a".to_owned(), id: TrashId { at, number: 0, kind } };
+        let name = TrashKey {
+            bucket: BucketId(1),
+            key: "a".to_owned(),
+            id: TrashId { at, number: 0, flags: TrashFlags::empty(), kind },
+        };
         entries.push(TrashEntry { version: Object { row: name.entry(), revision: 1, record }, name });
     }
     KeyHistory::new(entries, current)

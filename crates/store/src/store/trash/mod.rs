@@ -32,6 +32,7 @@ use crate::base::Timestamp;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
@@ -47,15 +48,15 @@ use crate::store::UpdateError;
 #[derive(Clone, Copy)]
 pub struct Trash<'a> {
     pub(in crate::store) store: &'a Store,
-    /// Bits in the numbers of new entries.
-    origin: u32,
+    /// Flags of new entries.
+    flags: TrashFlags,
 }
 
 impl Store {
     /// Returns the operations on the trash.
     #[doc(hidden)]
     pub const fn trash(&self) -> Trash<'_> {
-        Trash { store: self, origin: 0 }
+        Trash { store: self, flags: TrashFlags::empty() }
     }
 
     /// Gives all buckets without a setting of their own a trash that keeps entries for this time.
@@ -68,9 +69,9 @@ impl Store {
 }
 
 impl Trash<'_> {
-    /// Returns the trash whose new entries also have these bits of [`TrashId`] in their numbers.
-    pub(in crate::store) const fn marking(self, origin: u32) -> Self {
-        Self { origin: self.origin | origin, ..self }
+    /// Returns the trash whose new entries also have these flags.
+    pub(in crate::store) const fn with_flags(self, flags: TrashFlags) -> Self {
+        Self { flags: self.flags.union(flags), ..self }
     }
 
     /// Returns the time for which a bucket keeps new entries, or `None` if its trash is off.
@@ -182,8 +183,11 @@ impl Trash<'_> {
     }
 
     fn new_id(self, kind: TrashKind) -> TrashId {
-        let number = self.store.commits.trash_counter.fetch_add(1, Ordering::Relaxed) % TrashId::WITHDRAWN;
-        TrashId { at: self.store.clock.now(), number: number | self.origin, kind }
+        // Within a millisecond, the entries of a standby follow those of its primary, which has another counter.
+        const FIRST_OF_STANDBY: u32 = 1 << 31;
+        let first = if self.flags.contains(TrashFlags::PROVISIONAL) { FIRST_OF_STANDBY } else { 0 };
+        let count = self.store.commits.trash_counter.fetch_add(1, Ordering::Relaxed) % FIRST_OF_STANDBY;
+        TrashId { at: self.store.clock.now(), number: first + count, flags: self.flags, kind }
     }
 }
 

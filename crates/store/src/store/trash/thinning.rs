@@ -98,12 +98,13 @@ impl KeyHistory {
             && [index, next].iter().all(|index| self.stages[*index] == TrashStage::History);
         // A standby takes an id that it knows for the entry that it has.
         let number = later.name.id.number.checked_sub(1)?.min(earlier.name.id.number);
+        let flags = earlier.name.id.flags & later.name.id.flags;
         let (lifetime, age) =
             (self.time_of(next).since(self.time_of(index)), now.distance(self.time_of(next)));
         is_pair.then(|| Dispensable {
             worth: (lifetime.as_millis() + 1) as f64 / (age.as_millis() + 1) as f64,
             dropped: self.entries[index + 1..=next].to_vec(),
-            heir: Some((earlier.clone(), TrashId { number, ..later.name.id })),
+            heir: Some((earlier.clone(), TrashId { number, flags, ..later.name.id })),
         })
     }
 }

@@ -13,7 +13,7 @@ use crate::base::VersionId;
 use crate::meta::Expect;
 use crate::meta::Transaction;
 use crate::meta::keys;
-use crate::meta::keys::trash::TrashId;
+use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::records;
 use crate::s3::acl::Grant;
@@ -212,7 +212,7 @@ impl Trash<'_> {
     async fn has_lost_archived_files(self, action: &RestoreAction) -> Result<bool, Error> {
         let RestoreAction::PutBack(past) = action else { return Ok(false) };
         let is_compared =
-            TrashKey::of_entry(&past.source.row).is_some_and(|entry| entry.id.has(TrashId::COMPARED));
+            TrashKey::of_entry(&past.source.row).is_some_and(|entry| entry.id.has(TrashFlags::COMPARED));
         match &past.record.body.archived {
             Some(archived) if is_compared => Ok(!self.store.archive_queue().has_files(archived.id).await?),
             _ => Ok(false),

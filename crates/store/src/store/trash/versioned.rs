@@ -14,6 +14,7 @@ use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::keys;
 use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
@@ -34,7 +35,8 @@ fn as_entries((bucket, key): (BucketId, &str), latest: &Object, mut older: Vec<O
         let kind = if next.head.is_delete_marker { TrashKind::Deleted } else { TrashKind::Removed };
         // The number only tells apart the versions of one millisecond.
         let position = version.record.head.version.position();
-        let id = TrashId { at: next.head.modified, number: (position >> 64) as u32 ^ position as u32, kind };
+        let number = (position >> 64) as u32 ^ position as u32;
+        let id = TrashId { at: next.head.modified, number, flags: TrashFlags::empty(), kind };
         TrashEntry { name: TrashKey { bucket, key: key.to_owned(), id }, version: version.clone() }
     };
     older.iter().zip(successors).map(entry).filter(TrashEntry::is_removal).collect()
