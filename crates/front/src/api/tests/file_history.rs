@@ -13,22 +13,21 @@ use super::files::column;
 use crate::base::Timestamp;
 use crate::recovery::Recovery as _;
 use crate::s3::name::BucketName;
-use crate::store::trash::entries::KeySelection;
 use crate::sys::timer;
 
 const NAMES: [&str; 3] = ["a", "b", "c"];
 
 /// Each content has another size, by which these tests know it.
 impl Person<'_> {
-    async fn save(&self, key: &str, size: u64) -> u16 {
+    pub(super) async fn save(&self, key: &str, size: u64) -> u16 {
         self.s3("PUT", (&self.home, key), &"x".repeat(size as usize)).await.0
     }
 
-    async fn remove(&self, key: &str) {
+    pub(super) async fn remove(&self, key: &str) {
         assert_eq!(self.s3("DELETE", (&self.home, key), "").await.0, 204);
     }
 
-    async fn rename_over(&self, key: &str, name: &str) {
+    pub(super) async fn rename_over(&self, key: &str, name: &str) {
         let to = json!({ "bucket": self.home, "folder": "" });
         self.call("POST", "move", json!({ "keys": [key], "to": to, "name": name, "replace": [name] })).await;
     }
@@ -50,13 +49,13 @@ impl Person<'_> {
         sizes
     }
 
-    async fn bin(&self) -> BTreeMap<String, u64> {
+    pub(super) async fn bin(&self) -> BTreeMap<String, u64> {
         let trash = self.call("POST", "trash", json!({})).await;
         let entries = trash["entries"].as_array().unwrap().iter();
         entries.map(|it| (it["key"].as_str().unwrap().to_owned(), it["size"].as_u64().unwrap())).collect()
     }
 
-    async fn trash_bytes(&self) -> u64 {
+    pub(super) async fn trash_bytes(&self) -> u64 {
         let store = &self.server.fixture.store;
         let home = store.buckets().get_by_name(&self.home).await.unwrap().unwrap();
         store.trash().size(home.record.id).await.unwrap().bytes
@@ -77,7 +76,7 @@ impl Person<'_> {
 }
 
 /// Returns a time after all earlier changes, and before all later ones.
-async fn moment(server: &Server) -> Timestamp {
+pub(super) async fn moment(server: &Server) -> Timestamp {
     timer::sleep(Duration::from_millis(2)).await;
     let now = server.fixture.store.now();
     timer::sleep(Duration::from_millis(2)).await;
@@ -365,38 +364,6 @@ async fn a_purge_reaches_every_key_that_a_file_has_had() {
     let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap().record.id;
     let histories = store.trash().histories(home, "", None).await.unwrap().0;
     assert_eq!((histories.len(), histories.iter().map(|history| history.used_bytes()).sum::<u64>()), (71, 0));
-}
-
-#[actix_rt::test]
-async fn erasing_a_key_leaves_its_content_under_no_earlier_key() {
-    let server = Server::new();
-    let ada = server.registered("ada", 1000).await;
-    ada.save("first", 7).await;
-    ada.remove("first").await;
-    ada.save("first", 8).await;
-    ada.save("first", 10).await;
-    ada.rename_over("first", "second").await;
-    ada.rename_over("second", "third").await;
-    ada.remove("third").await;
-    ada.call("POST", "purge", json!({ "keys": ["third"] })).await;
-    let store = &server.fixture.store;
-    let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap().record.id;
-    store.trash().empty((home, KeySelection::Exact("third")), moment(&server).await, None).await.unwrap();
-    assert_eq!((ada.trash_bytes().await, ada.bin().await), (7, BTreeMap::from([("first".to_owned(), 7)])));
-}
-
-#[actix_rt::test]
-async fn erasing_a_key_spares_the_versions_of_a_file_that_has_passed_through_it() {
-    let server = Server::new();
-    let ada = server.registered("ada", 1000).await;
-    ada.save("first", 1).await;
-    ada.save("first", 2).await;
-    ada.rename_over("first", "second").await;
-    ada.rename_over("second", "third").await;
-    let store = &server.fixture.store;
-    let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap().record.id;
-    store.trash().empty((home, KeySelection::Exact("second")), moment(&server).await, None).await.unwrap();
-    assert_eq!(store.trash().selected(home, KeySelection::Exact("first"), None, 10).await.unwrap().len(), 2);
 }
 
 #[actix_rt::test]

@@ -18,6 +18,7 @@ mod cors;
 mod dialects;
 mod encryption;
 mod entrances;
+mod erasure;
 mod errors;
 mod file_history;
 mod files;

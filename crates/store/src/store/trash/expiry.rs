@@ -1,54 +1,28 @@
-//! Deletes entries of the trash for good: when their time is over, when the trash is too large, or on request.
+//! Deletes entries of the trash for good: when their time is over, or when the trash is too large.
 
-use std::collections::HashSet;
 use std::time::Duration;
 
-use super::key_history::is_temporary;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::meta::Expect;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys::trash;
-use crate::meta::keys::trash::TrashFlags;
-use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
-use crate::meta::keys::trash::TrashKind;
 use crate::meta::records::BucketTrash;
 use crate::meta::records::TrashExpiry;
 use crate::meta::records::TrashSize;
 use crate::store::Error;
 use crate::store::Object;
 use crate::store::trash::Trash;
-use crate::store::trash::entries::KeySelection;
 use crate::store::trash::entries::TrashEntry;
 use crate::sys::failpoint::failpoint;
 
 /// Maximum number of entries in one call.
-const BATCH: usize = 500;
+pub(super) const BATCH: usize = 500;
 
 /// Number of parts from which a transaction takes no further entry.
 const PARTS_PER_COMMIT: usize = 2000;
-
-/// Longest time between the two entries of one rename.
-const SAME_COMMIT: Duration = Duration::from_secs(1);
-
-/// Returns whether the entries of a key after the arrival of a file show that it was deleted there, and has not returned.
-fn ends_in_deletion(later: &[TrashEntry]) -> bool {
-    // Only the entries of homes and team folders tell an overwrite from a deletion.
-    let is_end = |it: &TrashEntry| match it.name.id.kind {
-        TrashKind::Removed => !it.name.id.has(TrashFlags::CHARGED),
-        kind => kind.has_content(),
-    };
-    let is_undone = |index: usize| {
-        later[index + 1..]
-            .iter()
-            .find(|it| it.name.id.kind != TrashKind::Purged)
-            .is_some_and(TrashEntry::is_restore)
-    };
-    let end = (0..later.len()).find(|index| is_end(&later[*index]) && !is_undone(*index));
-    end.is_some_and(|index| later[index].name.id.kind != TrashKind::Renamed)
-}
 
 impl Trash<'_> {
     /// Returns the id and the name of the next bucket that has entries, in the order of ids. It may have been deleted.
@@ -90,90 +64,6 @@ impl Trash<'_> {
         let deleted = self.delete_entries(&due, horizon).await?;
         self.store.audit().audit_emptying("ExpireTrash", name, deleted);
         Ok(deleted)
-    }
-
-    /// Deletes some of the entries that were written up to `until`, of the selected keys that follow `after`.
-    /// Returns what was deleted, and the entry after which the next call continues.
-    pub async fn empty(
-        self,
-        (bucket, keys): (BucketId, KeySelection<'_>),
-        until: Timestamp,
-        after: Option<&TrashKey>,
-    ) -> Result<(TrashSize, Option<TrashKey>), Error> {
-        let mut entries = self.selected(bucket, keys, after, BATCH).await?;
-        let next = entries.get(BATCH - 1).map(|last| last.name.clone());
-        entries.retain(|entry| entry.name.id.at <= until);
-        // The other keys keep their history.
-        let horizon =
-            entries.iter().map(|entry| entry.name.id.at).max().filter(|_| keys == KeySelection::ALL);
-        // The oldest copies go first, so the entries still lead to all that is left after an interruption.
-        let mut all = self.earlier_copies(keys, &entries).await?;
-        all.reverse();
-        all.extend(entries);
-        Ok((self.delete_entries(&all, horizon).await?, next))
-    }
-
-    /// Returns the further entries that renames have left of these contents, newest first. A file that was deleted at one selected key
-    /// leads to all its earlier keys. Other files lead only to temporary ones, which no operator knows.
-    async fn earlier_copies(
-        self,
-        keys: KeySelection<'_>,
-        entries: &[TrashEntry],
-    ) -> Result<Vec<TrashEntry>, Error> {
-        let is_exact = matches!(keys, KeySelection::Exact(_));
-        let (mut known, mut copies) =
-            (HashSet::<_>::from_iter(entries.iter().map(|it| it.name.entry())), Vec::new());
-        for (index, entry) in entries.iter().enumerate() {
-            let Some(from) = entry.renamed_from() else { continue };
-            let is_whole = is_exact && ends_in_deletion(&entries[index + 1..]);
-            let mut arrivals = Vec::from_iter((is_whole || is_temporary(from)).then(|| entry.clone()));
-            while let Some(arrival) = arrivals.pop() {
-                let Some(departure) = self.departure_of(&arrival).await? else { continue };
-                let mut found = if is_whole { self.entries_with(&departure).await? } else { vec![departure] };
-                found.retain(|it| known.insert(it.name.entry()));
-                arrivals.extend(found.iter().filter(|it| it.renamed_from().is_some()).cloned());
-                copies.extend(found.into_iter().rev());
-            }
-        }
-        Ok(copies)
-    }
-
-    /// Returns the entry that the rename of an arrival has left at the earlier key.
-    async fn departure_of(self, arrival: &TrashEntry) -> Result<Option<TrashEntry>, Error> {
-        let (Some(from), TrashKey { bucket, id, .. }) = (arrival.renamed_from(), &arrival.name) else {
-            return Ok(None);
-        };
-        let after = TrashKey { bucket: *bucket, key: from.to_owned(), id: *id }.entry();
-        let next = self.scan(trash::entries_of(*bucket, from), Some(after), 1).await?.pop();
-        Ok(next
-            .filter(|it| it.name.id.kind == TrashKind::Renamed && it.name.id.at.since(id.at) < SAME_COMMIT))
-    }
-
-    /// Returns a departure with the entries that go with it, oldest first. In a home or team folder, these are all entries of its file
-    /// at this key, whose versions would otherwise count as deleted files. Elsewhere it is only the arrival of the same content.
-    async fn entries_with(self, departure: &TrashEntry) -> Result<Vec<TrashEntry>, Error> {
-        let TrashKey { bucket, key, id } = &departure.name;
-        let history = self.history_at(*bucket, key, *id).await?;
-        let Some(last) = history.entries.iter().position(|it| it.name.id == *id) else {
-            return Ok(vec![departure.clone()]);
-        };
-        let until = TrashId { kind: TrashKind::Purged, ..*id };
-        let is_of_file = |(index, it): &(usize, &TrashEntry)| {
-            it.name.id <= until && it.name.id.has(TrashFlags::CHARGED) && history.is_one_file(*index, last)
-        };
-        if id.has(TrashFlags::CHARGED) {
-            return Ok(history
-                .entries
-                .iter()
-                .enumerate()
-                .filter(is_of_file)
-                .map(|(_, it)| it.clone())
-                .collect());
-        }
-        let before = history.entries[..last]
-            .iter()
-            .rfind(|it| !matches!(it.name.id.kind, TrashKind::Changed | TrashKind::Purged));
-        Ok(before.filter(|it| it.renamed_from().is_some()).into_iter().chain([departure]).cloned().collect())
     }
 
     /// Deletes entries of one bucket, and moves its horizon forward to this time.

@@ -1,7 +1,8 @@
 //! The trash: versions that were deleted or overwritten stay for a time, invisible to S3 and outside the quota.
 //!
 //! The trash of a bucket is an undo log. `entries` writes it in the commits of the changes, `buckets` keeps the rows of
-//! deleted buckets and replaced settings, and `expiry` deletes old entries. `recovery::restore` reads the log.
+//! deleted buckets and replaced settings, `expiry` deletes old entries, and `emptying` those that an operator selects.
+//! `recovery::restore` reads the log.
 //!
 //! In a home or team folder, the log is also the history of the files: `pages` reads it, `key_history` finds them in it, `history` shows them to
 //! people, `saves` keeps a file whole through a save, and `budgets` and `thinning` bound the size. `versioned` adds the versions of a bucket that has them.
@@ -14,6 +15,7 @@
 
 pub mod buckets;
 pub(in crate::store) mod budgets;
+mod emptying;
 pub mod entries;
 pub(crate) mod expiry;
 mod history;
