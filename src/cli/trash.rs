@@ -63,6 +63,9 @@ enum TrashCommand {
         /// Id of the entry, as the list shows it [default: the last one of the key]
         #[arg(long)]
         id: Option<String>,
+        /// Restore although the links or shares of a newer folder then show the file
+        #[arg(long)]
+        force: bool,
     },
     /// Delete entries for good
     #[command(
@@ -140,12 +143,12 @@ pub(super) fn run(args: &TrashArgs) -> anyhow::Result<()> {
             }
             Ok(())
         }
-        TrashCommand::Restore { object, id } => {
+        TrashCommand::Restore { object, id, force } => {
             let (bucket, key) = split_place(object);
             ensure!(!key.is_empty(), "name an object as BUCKET/KEY; `holdall restore` brings back a bucket");
             let choice = EntryChoice { key: key.to_owned(), id: id.clone() };
-            let entry =
-                remote.change::<TrashedVersion>("POST", &format!("{bucket}/trash/restore"), Some(&choice));
+            let path = format!("{bucket}/trash/restore{}", if *force { "?force=true" } else { "" });
+            let entry = remote.change::<TrashedVersion>("POST", &path, Some(&choice));
             if entry.is_err() && has_deleted_namesake(&mut remote, object) {
                 say_aside!(
                     "holdall: a deleted bucket of this name had this key; `holdall restore --to TIME --into NEW` brings it back"

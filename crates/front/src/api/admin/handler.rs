@@ -281,6 +281,7 @@ impl<'a> AdminRequest<'a> {
                 | Operation::ListTrash
                 | Operation::ListTrashEntries
                 | Operation::EmptyTrash
+                | Operation::RestoreTrashEntry
                 | Operation::PromoteSite
                 | Operation::DeleteBackupPlan
         );

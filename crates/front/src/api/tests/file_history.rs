@@ -268,9 +268,35 @@ async fn a_private_file_does_not_return_to_a_shared_folder_with_its_old_name() {
             share("work/").await;
         }
         assert_eq!((restore("work/secret").await, restore("work/").await), (400, 400));
+        let store = &server.fixture.store;
+        let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap();
+        let deleted = store.trash().last_removed(home.record.id, "work/secret").await.unwrap().unwrap();
+        assert!(
+            store.restores().refuse_newer_shared_folder(&home, &deleted).await.is_err(),
+            "by the operator"
+        );
         assert_eq!(ada.rename("work/", "shared").await.0, 200);
+        store.restores().refuse_newer_shared_folder(&home, &deleted).await.unwrap();
         assert_eq!(restore("work/secret").await, 200);
     }
+}
+
+#[actix_rt::test]
+async fn a_version_that_was_hidden_before_does_not_return_to_a_newer_shared_folder() {
+    let server = Server::new();
+    let (ada, _) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    let enable = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
+    ada.put(&["work/secret"]).await;
+    server.send("PUT", &format!("/{}?versioning", ada.home), &[], enable).await;
+    ada.remove("work/secret").await;
+    moment(&server).await;
+    ada.put(&["work/new"]).await;
+    ada.call("PUT", "shares", json!({ "key": "work/", "name": "bob", "access": "read" })).await;
+    server.send("DELETE", &format!("/{}/work/secret?versionId=null", ada.home), &[], b"").await;
+    let store = &server.fixture.store;
+    let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap();
+    let deleted = store.trash().last_removed(home.record.id, "work/secret").await.unwrap().unwrap();
+    assert!(store.restores().refuse_newer_shared_folder(&home, &deleted).await.is_err());
 }
 
 #[actix_rt::test]

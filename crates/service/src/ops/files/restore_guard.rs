@@ -2,7 +2,6 @@
 //! its own.
 
 use super::FileLayer;
-use super::object_key;
 use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::s3::error_code::ErrorCode;
@@ -16,10 +15,7 @@ impl FileLayer<'_> {
         let shared = store.sharing().keys(bucket, "").await?;
         for folder in shared.iter().filter(|key| !key.is_empty() && is_folder(key)) {
             let Some(deleted) = self.first_deletion_in(task, folder).await? else { continue };
-            let marker = store.objects().get(bucket, &object_key(folder)?).await?;
-            if marker.is_some_and(|marker| marker.record.head.modified > deleted)
-                || store.trash().has_changed_hands(bucket, folder, deleted).await?
-            {
+            if store.trash().is_newer_folder(bucket, folder, deleted).await? {
                 let message = format!(
                     "The shared folder {folder:?} has got its name after the deletion, and others would see what returns to it. \
                      Rename that folder or end its links and shares, and restore again."

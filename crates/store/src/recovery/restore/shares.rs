@@ -4,12 +4,20 @@
 
 use super::Restores;
 use super::keys::RestoreScope;
+use super::refuse;
 use crate::base::BucketId;
 use crate::base::Timestamp;
+use crate::meta::keys;
+use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashKey;
+use crate::meta::keys::trash::TrashKind;
 use crate::meta::records::SharedPath;
+use crate::recovery::RecoveryError;
+use crate::s3::versioning::Versioning;
+use crate::store::Bucket;
 use crate::store::Error;
 use crate::store::sharing::is_folder;
+use crate::store::trash::entries::TrashEntry;
 
 /// Number of paths that a note names.
 const NAMED: usize = 10;
@@ -48,6 +56,43 @@ impl Restores<'_> {
         let moves = self.store.sharing().get(bucket, key).await?.moves;
         Ok(moves.iter().any(|last| last.at > at)
             || self.store.trash().has_changed_hands(bucket, key, at).await?)
+    }
+
+    /// Refuses to restore a deleted file into a folder with links or shares that has got its name after the deletion.
+    pub async fn refuse_newer_shared_folder(
+        self,
+        bucket: &Bucket,
+        TrashEntry { name: entry, version }: &TrashEntry,
+    ) -> Result<(), RecoveryError> {
+        let last_seen = match bucket.record.versioning()? {
+            _ if !entry.id.kind.has_content() => return Ok(()),
+            Versioning::Never if self.is_of_current_file(entry).await? => return Ok(()),
+            Versioning::Never => entry.id.at,
+            // A delete marker can have hidden the version long before it went to the trash.
+            Versioning::Enabled | Versioning::Suspended => version.record.head.modified,
+        };
+        for folder in entry.key.match_indices('/').map(|(at, _)| &entry.key[..=at]) {
+            let shared = self.store.sharing().get(entry.bucket, folder).await?;
+            let has_moved = shared.moves.iter().any(|last| last.at > last_seen);
+            if shared != SharedPath::default()
+                && (has_moved || self.store.trash().is_newer_folder(entry.bucket, folder, last_seen).await?)
+            {
+                return refuse(format!(
+                    "the shared folder {folder:?} may be newer than this file, and its links and shares would show \
+                     it; rename that folder first, or use `holdall trash restore --force`"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether an entry has an earlier version of the file that has its key now.
+    async fn is_of_current_file(self, entry: &TrashKey) -> Result<bool, Error> {
+        // Only the entries of homes and team folders tell an overwrite from a deletion.
+        let is_overwrite = entry.id.kind == TrashKind::Removed && entry.id.flags == TrashFlags::CHARGED;
+        Ok(is_overwrite
+            && self.store.objects().read_row(keys::current(entry.bucket, &entry.key)).await?.is_some()
+            && !self.had_other_file((entry.bucket, &entry.key), entry.id.at).await?)
     }
 
     /// Ends the links and shares of a key before an entry with the content of another file returns to it.

@@ -12,6 +12,7 @@ use crate::base::Timestamp;
 use crate::base::VersionId;
 use crate::meta::Expect;
 use crate::meta::Transaction;
+use crate::meta::keys;
 use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
@@ -147,6 +148,18 @@ impl Trash<'_> {
             write_rows(&mut transaction, &purge, &self.without_content(VersionId::NULL), &expiry);
         }
         Ok(names.is_empty() || self.store.try_commit(transaction).await?)
+    }
+
+    /// Returns whether a folder has got its name after a time, so that files which were deleted before were never in it.
+    pub async fn is_newer_folder(
+        self,
+        bucket: BucketId,
+        folder: &str,
+        than: Timestamp,
+    ) -> Result<bool, Error> {
+        let marker = self.store.objects().read_row(keys::current(bucket, folder)).await?;
+        Ok(marker.is_some_and(|marker| marker.record.head.modified > than)
+            || self.has_changed_hands(bucket, folder, than).await?)
     }
 
     /// Returns whether a key has had another file or folder after a time: by a rename, or by a deletion.

@@ -162,6 +162,9 @@ impl RecoveryRequest<'_> {
             None => trash.last_removed(bucket.record.id, &key).await?,
         };
         let entry = entry.ok_or_else(unknown)?;
+        if !self.request.force()? {
+            self.store.restores().refuse_newer_shared_folder(&bucket, &entry).await?;
+        }
         self.store.restores().restore_entry(&bucket, &entry.name).await?;
         Ok(json(StatusCode::OK, &version_document(entry)))
     }
