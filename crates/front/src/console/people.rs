@@ -73,17 +73,10 @@ pub async fn invite(call: &Call<'_>) -> Result<Reply, Error> {
         home: new.home.then_some(quota),
     };
     if new.home {
-        authorize_new_home(call, quota)?;
+        call.iam("iam:PutUserPolicy")?.authorize_new_home(quota, call.settings.home_quota)?;
     }
     let (code, invitation) = invitation::create(&call.iam("iam:CreateUser")?, &input).await?;
     Ok(reply(&json!({ "code": code, "expires": iso(invitation.expires) })))
-}
-
-/// Checks that the caller is not denied what a new home folder needs: a bucket, and a quota other than the default.
-fn authorize_new_home(call: &Call<'_>, quota: Option<u64>) -> Result<(), Error> {
-    let iam = call.iam("iam:PutUserPolicy")?;
-    iam.require_no_deny_on_homes("s3:CreateBucket")?;
-    if quota == call.settings.home_quota { Ok(()) } else { iam.require_no_deny_on_homes("holdall:SetQuota") }
 }
 
 /// Lists the invitations of the account.
@@ -132,7 +125,7 @@ struct InvitationCode {
 /// Returns what the invited person needs to know. This does not use up the invitation.
 pub async fn read_invitation(call: &Call<'_>) -> Result<Reply, Error> {
     let InvitationCode { code } = call.document()?;
-    let invitation = invitation::read_usable(call.service.iam(), &code).await?;
+    let invitation = invitation::read_usable(call.service.iam(), &code, call.settings.home_quota).await?;
     Ok(reply(&json!({ "name": invitation.name, "expires": iso(invitation.expires) })))
 }
 
@@ -249,7 +242,7 @@ pub async fn set_home(call: &Call<'_>) -> Result<Reply, Error> {
     let Home { user, quota } = call.document()?;
     let user = name(&user, Name::LONG)?;
     if login_profile::overview(&call.iam("iam:PutUserPolicy")?, &user).await?.home.is_none() {
-        authorize_new_home(call, quota)?;
+        call.iam("iam:PutUserPolicy")?.authorize_new_home(quota, call.settings.home_quota)?;
     }
     let bucket = call.service.set_home(&call.context, &user, quota).await?;
     Ok(reply(&json!({ "bucket": bucket, "quota": quota })))

@@ -182,10 +182,15 @@ impl<'a> IamContext<'a> {
         }
     }
 
-    /// Checks that no policy denies this action on a bucket that may become a home folder.
+    /// Checks that the caller is not denied what a new home folder needs: a bucket, and a quota other than the default.
     #[doc(hidden)]
-    pub fn require_no_deny_on_homes(&self, action: &str) -> Result<(), Error> {
-        IamContext { action, ..*self }.require_no_deny_below("arn:aws:s3:::home-", &ConditionKeys::default())
+    pub fn authorize_new_home(&self, quota: Option<u64>, default_quota: Option<u64>) -> Result<(), Error> {
+        let check = |action| {
+            IamContext { action, ..*self }
+                .require_no_deny_below("arn:aws:s3:::home-", &ConditionKeys::default())
+        };
+        check("s3:CreateBucket")?;
+        if quota == default_quota { Ok(()) } else { check("holdall:SetQuota") }
     }
 
     /// Checks that no policy denies the action for some of the resources whose ARNs begin with `prefix`.

@@ -104,7 +104,8 @@ pub async fn create(call: &IamContext<'_>, input: &InvitationInput) -> Result<(S
     let lineage = authorize_gifts(call, input).await?;
     // The row has no session, so permissions that depend on its claims or tags cannot be checked again.
     let creator = call.service.task_origin(call.context, call.caller);
-    let is_checked = creator.checks_policies && Box::pin(may_give(call.service, &creator, input)).await?;
+    let is_checked = creator.checks_policies
+        && Box::pin(may_give(call.service, &creator, input, input.home.flatten())).await?;
     let creator = is_checked.then(|| Box::new(creator));
     let code = format!("{}{}", call.account, id::secret(call.service.entropy.as_ref()));
     call.change(async |transaction| {
@@ -197,6 +198,7 @@ async fn may_give(
     service: &IamService,
     creator: &TaskOrigin,
     input: &InvitationInput,
+    default_quota: Option<u64>,
 ) -> Result<bool, Error> {
     let Some((identity, permissions)) = service.load_task_origin(creator).await? else { return Ok(false) };
     let context = RequestContext {
@@ -205,7 +207,9 @@ async fn may_give(
         is_secure: creator.is_secure,
         ..service.operator("CheckInvitation", creator.address)
     };
-    match authorize_gifts(&IamContext::new(service, &context, "iam:CreateUser")?, input).await {
+    let call = IamContext::new(service, &context, "iam:CreateUser")?;
+    let home = input.home.map_or(Ok(()), |quota| call.authorize_new_home(quota, default_quota));
+    match home.and(authorize_gifts(&call, input).await) {
         Err(error) if matches!(error.code, ErrorCode::AccessDenied | ErrorCode::NoSuchEntity) => Ok(false),
         outcome => outcome.map(|_| true),
     }
@@ -288,10 +292,16 @@ pub async fn read(service: &IamService, code: &str) -> Result<Invitation, Error>
 }
 
 /// Returns the invitation with this code if it can be used now, for the person who has the link.
-pub async fn read_usable(service: &IamService, code: &str) -> Result<Invitation, Error> {
+pub async fn read_usable(
+    service: &IamService,
+    code: &str,
+    default_quota: Option<u64>,
+) -> Result<Invitation, Error> {
     let invitation = read(service, code).await?;
     match service.credential_state(&state_key(code)?).await?.creator {
-        Some(creator) if !Box::pin(may_give(service, &creator, &input_of(&invitation))).await? => {
+        Some(creator)
+            if !Box::pin(may_give(service, &creator, &input_of(&invitation), default_quota)).await? =>
+        {
             Err(ended())
         }
         _ => Ok(invitation),
@@ -333,7 +343,7 @@ pub async fn register_with(
     profile: &UserProfile,
 ) -> Result<(AccountId, Name, Vec<u8>), Error> {
     let invitation = match input.code {
-        Some(code) => Some((code, read_usable(service, code).await?)),
+        Some(code) => Some((code, read_usable(service, code, input.quota).await?)),
         None => None,
     };
     let invited = invitation.as_ref().and_then(|(_, invitation)| invitation.name.as_deref());

@@ -246,6 +246,32 @@ async fn an_invitation_gives_nothing_that_its_creator_may_no_longer_give() {
 }
 
 #[actix_rt::test]
+async fn an_invitation_gives_no_home_that_its_creator_is_now_denied() {
+    for action in ["s3:CreateBucket", "holdall:SetQuota"] {
+        let server = Server::new();
+        let clerk = server.person("clerk", &[statement("Allow", "iam:*", "*")], "first-secret").await;
+        let (_, invited) =
+            server.api(Some(&clerk), "POST", "invitations", &json!({ "home": true, "quota": 12345 })).await;
+        let read =
+            async || server.api(None, "POST", "invitation", &json!({ "code": invited["code"] })).await.0;
+        assert_eq!(read().await, 200);
+        let denial = super::actors::policy(&[statement("Deny", action, "*")]);
+        server
+            .administer(
+                "PutUserPolicy",
+                &[("UserName", "clerk"), ("PolicyName", "less"), ("PolicyDocument", &denial)],
+            )
+            .await;
+        let registration = json!({ "code": invited["code"], "name": "ann", "password": PASSWORD });
+        assert_eq!(
+            (read().await, server.api(None, "POST", "register", &registration).await.0),
+            (404, 404),
+            "{action}"
+        );
+    }
+}
+
+#[actix_rt::test]
 async fn the_arn_of_a_session_policy_must_have_the_path_of_the_policy() {
     let server = Server::new();
     let ann = server.person("ann", &[], "first-secret").await;
