@@ -147,6 +147,10 @@ pub struct Key {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub active: Option<bool>,
+    /// Time of the user's last revocation, which states that the secret is newer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub renewed_after: Option<String>,
     /// End, name and description of a new key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
@@ -236,6 +240,7 @@ impl Key {
             secret_key_env: None,
             policy: None,
             active: None,
+            renewed_after: None,
             expires: None,
             name: String::new(),
             description: String::new(),

@@ -189,6 +189,7 @@ impl IamService {
                     .open(&password.hash, &purpose(&user.id))
                     .map_err(|_| Error::new(ErrorCode::InternalError))?;
                 entry.password_hash = Some(Zeroizing::new(String::from_utf8_lossy(&hash).into_owned()));
+                entry.renewed_after = self.revocation_time(account.id, &entry.name).await?;
                 entry.must_change_password = password.must_change.then_some(true);
             }
             Some(_) => export.leave_out("passwords, because secrets need a folder"),
@@ -234,6 +235,8 @@ impl IamService {
                 entry.user = if let AccessKeyOwner::User(name) = key.holder { Some(name) } else { None };
                 (entry.policy, entry.active) =
                     (key.policies.into_iter().next(), (!key.is_active).then_some(false));
+                entry.renewed_after =
+                    self.revocation_time(account.id, entry.user.as_deref().unwrap_or_default()).await?;
                 entry.expires = key.expires.map(date::iso);
                 (entry.name, entry.description) = (key.name, key.description);
                 export.setup.keys.push(entry);

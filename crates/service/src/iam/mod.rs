@@ -29,6 +29,7 @@ pub mod aws_managed;
 mod basic;
 pub mod boundary;
 mod caller_cache;
+pub(crate) mod compromise;
 pub mod console_session;
 mod context;
 mod derived_key;

@@ -5,6 +5,7 @@
 
 use super::Error;
 use super::access_key;
+use super::compromise;
 use super::context::IamContext;
 use super::entity::Entity as _;
 use super::id;
@@ -13,7 +14,6 @@ use super::login;
 use super::login_profile;
 use super::name::Name;
 use super::people::profile;
-use super::setup_key;
 use super::share_link;
 use crate::auth::Secret;
 use crate::s3::error_code::ErrorCode;
@@ -27,7 +27,7 @@ pub const ACTION: &str = "holdall:RevokeUserAccess";
 /// Revokes all credentials and grants of a user. Its policies, groups and files stay, and so do the shares that it has received.
 pub async fn revoke(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     let user: User = call.begin().find(name).await?;
-    // A setup file would replace a missing password with the leaked one, and a link for a new password needs an old one.
+    // The user keeps a password, because a link for a new one needs an old one.
     let unknown = Secret::new(id::secret(call.service.entropy.as_ref()));
     let turn = call.service.passwords.turn_of(&call.context.budget_holder()).await?;
     let hash = call.service.hash_password(&turn, &unknown, &user.id).await?;
@@ -52,8 +52,9 @@ async fn revoke_credentials(
                 "Another user has got this name meanwhile.",
             ));
         }
-        for id in access_key::ids(transaction, name).await? {
-            setup_key::record_leak(transaction, &id).await?;
+        let keys = access_key::ids(transaction, name).await?;
+        compromise::record(transaction, &user, &login, &keys).await?;
+        for id in keys {
             access_key::remove(transaction, name, &id);
         }
         login_profile::replace(&mut login, hash, call.service.clock.now());

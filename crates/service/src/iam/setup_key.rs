@@ -1,10 +1,9 @@
 //! Remembers which secret a setup file has given to an access key, so that the file does not bring back a revoked key.
 
 use super::Error;
-use super::IamService;
 use super::access_key::TargetUser;
+use super::compromise::FileSecret;
 use super::context::IamContext;
-use super::transaction::IamTransaction;
 use crate::auth::Secret;
 use crate::store::RowKey;
 use crate::store::identity_keys;
@@ -21,45 +20,26 @@ pub(crate) struct SetupKey<'a> {
     pub(crate) secret: &'a Secret,
 }
 
-fn leaked_row(service: &IamService, id: &str, secret: &Secret) -> RowKey {
-    identity_keys::import_origin(
-        "leaked-key",
-        &format!("{id}-{:016x}", service.root.master_key.fingerprint(secret.expose())),
-    )
-}
-
-/// Records that an intruder may know the secret of a key. An earlier export has it too, although no file has applied it.
-pub(super) async fn record_leak(transaction: &mut IamTransaction<'_>, id: &str) -> Result<(), Error> {
-    let (service, key) =
-        (transaction.call.service, transaction.read::<AccessKey>(identity_keys::access_key(id)).await?);
-    // A key whose secret cannot be decrypted must still be revoked.
-    if let Some(secret) = key.and_then(|key| service.decrypt_secret(id, &key.secret).ok()) {
-        let empty = ImportOrigin {
-            id: String::new(),
-            source: String::new(),
-            entry: String::new(),
-            state: String::new(),
-        };
-        transaction.put_row(leaked_row(service, id, &secret), &empty);
-    }
-    Ok(())
-}
-
 impl SetupKey<'_> {
-    /// Returns whether this secret has ended with a compromise of its user. Or whether a setup file has applied it before, and the key
-    /// was deleted or got another secret since.
-    pub(crate) async fn is_revoked(&self, call: &IamContext<'_>) -> Result<bool, Error> {
-        let service = call.service;
-        if service.record::<ImportOrigin>(&leaked_row(service, self.id, self.secret)).await?.is_some() {
-            return Ok(true);
+    /// Returns the reason why a file must not set this secret: its user was revoked, or a
+    /// setup file has applied it before, and the key was deleted or got another secret since.
+    pub(crate) async fn objection(
+        &self,
+        call: &IamContext<'_>,
+        renewed_after: Option<&str>,
+    ) -> Result<Option<String>, Error> {
+        let (service, Self { owner, id, secret }) = (call.service, *self);
+        if let Some(key) = service.record::<AccessKey>(&identity_keys::access_key(id)).await?
+            && service.decrypt_secret(id, &key.secret)?.matches(secret)
+        {
+            return Ok(None);
         }
-        if service.record::<ImportOrigin>(&self.row()).await? != Some(self.origin(call).await?) {
-            return Ok(false);
+        if service.record::<ImportOrigin>(&self.row()).await? == Some(self.origin(call).await?) {
+            return Ok(Some("this secret was revoked; give the key a new one".to_owned()));
         }
-        match service.record::<AccessKey>(&identity_keys::access_key(self.id)).await? {
-            Some(key) => Ok(!service.decrypt_secret(self.id, &key.secret)?.matches(self.secret)),
-            None => Ok(true),
-        }
+        service
+            .objection_to(FileSecret::Key { id, secret }, call.account, owner.row_name(), renewed_after)
+            .await
     }
 
     /// Records that the key has the secret of the file, or forgets it.

@@ -263,6 +263,16 @@ pub fn import_origin(kind: &str, name: &str) -> RowKey {
     SystemRow::ImportOrigin.key(format_args!("{kind}/{name}"))
 }
 
+/// Returns the key of a user name whose credentials were revoked after a leak. The row outlasts the user.
+pub fn compromised_user(account: AccountId, name: &str) -> RowKey {
+    SystemRow::Compromise.key(format_args!("user/{account}/{}", name.to_ascii_lowercase()))
+}
+
+/// Returns the key of a secret that such a user had.
+pub fn compromised_secret(fingerprint: u64) -> RowKey {
+    SystemRow::Compromise.key(format_args!("secret/{fingerprint:016x}"))
+}
+
 /// Returns the key of the facts about a person of a directory or provider. With the first character of the id alone, it is
 /// the prefix of all people of one kind.
 pub fn external_user(person: &str) -> RowKey {

@@ -82,3 +82,9 @@ pub struct ImportOrigin {
 }
 
 impl Record for ImportOrigin {}
+
+/// Time at which the credentials of a user, or one of its secrets, were revoked after a leak.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Compromise(pub Timestamp);
+
+impl Record for Compromise {}

@@ -61,6 +61,7 @@ pub use configuration::BucketVersioning;
 pub use configuration::BucketWebsite;
 pub use configuration::Configuration;
 pub use credential::AwaitedId;
+pub use credential::Compromise;
 pub use credential::CredentialState;
 pub use credential::ExternalUser;
 pub use credential::ImportOrigin;

@@ -9,12 +9,29 @@ use super::actors::signed_in;
 use super::sharing::caller;
 use crate::iam::IamContext;
 use crate::iam::Name;
+use crate::iam::account;
+use crate::iam::export::ExportedSetup;
 use crate::iam::revocation;
 use crate::ops::setup;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 
 impl Server {
+    async fn end_compromise(&self, name: &str) {
+        let operator = self.service.operator("DeleteUser", None);
+        let call = IamContext::new(self.service.iam(), &operator, revocation::ACTION).unwrap();
+        Box::pin(revocation::revoke(&call, &Name::new(name, Name::SHORT).unwrap())).await.unwrap();
+    }
+
+    /// Returns the identities of the main account as a setup file, with their secrets.
+    async fn exported(&self) -> Value {
+        let (operator, mut export) = (self.service.operator("ExportSetup", None), ExportedSetup::default());
+        let call = IamContext::new(self.service.iam(), &operator, "iam:GetAccount").unwrap();
+        let main = account::find(&call, "main").await.unwrap();
+        Box::pin(self.service.iam().export(&[main], true, &mut export)).await.unwrap();
+        serde_json::to_value(export.setup).unwrap()
+    }
+
     async fn apply(&self, file: Value) -> Result<Vec<String>, Error> {
         let (operator, file) =
             (self.service.operator("ApplySetup", None), serde_json::from_value(file).unwrap());
@@ -57,18 +74,41 @@ async fn an_entry_applies_to_a_name_that_an_administrator_has_chosen() {
 #[actix_rt::test]
 async fn no_file_brings_back_a_secret_that_has_ended_with_a_compromise() {
     let server = Server::with_file().await;
-    let works_after = async |secret: &str| {
+    let works_after = async |secret: &str, renewed: &Value| {
         let mut file = reader("ann", &Value::Null);
         file["key"] = json!([{ "user": "ann", "access_key": "ANN", "secret_key": secret }]);
+        file["key"][0]["renewed_after"] = renewed.clone();
         server.apply(file).await.unwrap();
         server.reads(&caller("ANN", secret, None)).await
     };
-    assert!(works_after("leaked-secret").await);
-    let (operator, ann) =
-        (server.service.operator("DeleteUser", None), Name::new("ann", Name::SHORT).unwrap());
-    let call = IamContext::new(server.service.iam(), &operator, revocation::ACTION).unwrap();
-    Box::pin(revocation::revoke(&call, &ann)).await.unwrap();
-    assert!(works_after("second-secret").await && !works_after("leaked-secret").await);
+    assert!(
+        works_after("replaced-secret", &Value::Null).await
+            && works_after("leaked-secret", &Value::Null).await
+    );
+    server.end_compromise("ann").await;
+    assert!(!works_after("replaced-secret", &Value::Null).await, "a secret that the server no longer knew");
+    let file = json!({ "key": [{ "user": "ann", "access_key": "ANN", "secret_key": "second-secret" }] });
+    let advice = server.apply(file).await.unwrap().concat();
+    let renewed = &json!(advice.split('"').nth(1).unwrap());
+    assert!(works_after("second-secret", renewed).await && !works_after("leaked-secret", renewed).await);
+    server.end_compromise("ann").await;
+    assert!(!works_after("third-secret", renewed).await, "a file from before the second leak");
+}
+
+#[actix_rt::test]
+async fn only_an_export_from_after_a_compromise_restores_the_password_of_a_deleted_user() {
+    let server = Server::with_file().await;
+    server.join(&json!({ "home": false, "name": "ann" }), "ann").await;
+    let before = server.exported().await;
+    server.end_compromise("ann").await;
+    server.administer("UpdateLoginProfile", &[("UserName", "ann"), ("Password", "Renewed-pass2")]).await;
+    let after = server.exported().await;
+    for (file, password, works) in [(before, PASSWORD, false), (after, "Renewed-pass2", true)] {
+        server.remove_person("ann").await;
+        let changes = server.apply(file).await.unwrap();
+        assert_eq!(server.password_session("ann", password).await.is_some(), works, "{changes:?}");
+        assert_eq!(changes.iter().any(|change| change.contains("password not used")), !works);
+    }
 }
 
 #[actix_rt::test]

@@ -12,6 +12,7 @@ use crate::iam::Paging;
 use crate::iam::account;
 use crate::iam::attachment;
 use crate::iam::boundary;
+use crate::iam::compromise::FileSecret;
 use crate::iam::entity::HasBoundary;
 use crate::iam::entity::HasPolicies;
 use crate::iam::entity::HasTags;
@@ -124,9 +125,30 @@ impl SetupRun<'_> {
             self.add_change("user", &wanted.name, &format!("removed from {group}"));
         }
         self.set_policies::<records::User>(account, &name, wanted).await?;
+        self.login(account, &name, wanted.clone()).await
+    }
+
+    /// Gives a user the password and the home of its entry, where it has none.
+    async fn login(&mut self, account: AccountId, name: &Name, mut wanted: EntityEntry) -> Result<(), Error> {
+        if let Some(hash) = &wanted.password_hash
+            && let Some(reason) = self
+                .service
+                .iam()
+                .objection_to(FileSecret::PasswordHash(hash), account, name, wanted.renewed_after.as_deref())
+                .await?
+        {
+            wanted.password_hash = None;
+            if login_profile::overview(&self.call("iam:GetLoginProfile", account)?, name)
+                .await?
+                .password
+                .is_none()
+            {
+                self.add_change("user", &wanted.name, &format!("password not used, because {reason}"));
+            }
+        }
         let has_login = wanted.password_hash.is_some() || wanted.home.is_some();
         if has_login
-            && export::complete_login(&self.call("iam:CreateLoginProfile", account)?, &name, wanted).await?
+            && export::complete_login(&self.call("iam:CreateLoginProfile", account)?, name, &wanted).await?
         {
             self.add_change("user", &wanted.name, "sign-in set");
         }

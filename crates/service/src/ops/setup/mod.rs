@@ -179,8 +179,8 @@ impl<'a> SetupRun<'a> {
         // An existing key is deleted only if its replacement is valid.
         access_key::check_import(&call, id, &secret)?;
         let key = SetupKey { owner: &owner, id, secret: &secret };
-        if key.is_revoked(&call).await? {
-            self.add_change("key", id, "not used, because this secret was revoked; give the key a new one");
+        if let Some(reason) = key.objection(&call, wanted.renewed_after.as_deref()).await? {
+            self.add_change("key", id, &format!("not used, because {reason}"));
             return Ok(());
         }
         self.put_key(account, &key, wanted, expires).await?;

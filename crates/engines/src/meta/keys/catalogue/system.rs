@@ -44,6 +44,7 @@ system_rows! {
     TrustedIds          "principals/*/"            PrincipalIds      Account      Nothing Copied  Copied  Copied  Stays  No    [];
     AwaitedId           "awaited/*/"               AwaitedId         Account      Nothing Copied  Copied  Copied  Stays  No    [];
     ImportOrigin        "imported/"                ImportOrigin      Deployment   Nothing Copied  Copied  Copied  Stays  No    [];
+    Compromise          "compromise/"              Compromise        Deployment   Nothing Copied  Copied  Copied  Stays  Named("records of revoked users and secrets") [];
     AppGrant            "app-grant/"               AppGrant          Deployment   Nothing Local   Local   Local   Stays  No    [];
     MasterKey           "master-key"               Cursor            Deployment   Nothing Copied  Copied  Local   Varies No    [];
 

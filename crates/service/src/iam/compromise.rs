@@ -1,0 +1,99 @@
+//! Keeps setup files and exports from undoing `holdall user revoke`.
+//!
+//! A file can have any secret that the user ever had, and the server knows only the last ones. So there are two guards:
+//! - No file brings back a secret that the user had at the revocation, under any name.
+//! - A file gives the user's name another secret only if its entry has the time of the last revocation.
+
+use zeroize::Zeroizing;
+
+use super::Error;
+use super::IamService;
+use super::password_hasher::purpose;
+use super::transaction::IamTransaction;
+use crate::auth::Secret;
+use crate::base::AccountId;
+use crate::base::Timestamp;
+use crate::s3::date;
+use crate::store::RowKey;
+use crate::store::identity_keys;
+use crate::store::records::AccessKey;
+use crate::store::records::Compromise;
+use crate::store::records::Login;
+use crate::store::records::User;
+
+/// A credential in the form in which a setup file has it.
+#[derive(Clone, Copy)]
+pub(crate) enum FileSecret<'a> {
+    Key { id: &'a str, secret: &'a Secret },
+    PasswordHash(&'a str),
+}
+
+impl FileSecret<'_> {
+    fn row(self, service: &IamService) -> RowKey {
+        let text = Zeroizing::new(match self {
+            Self::Key { id, secret } => format!("{id}\n{}", secret.expose()),
+            Self::PasswordHash(hash) => hash.to_owned(),
+        });
+        identity_keys::compromised_secret(service.root.master_key.fingerprint(&text))
+    }
+}
+
+/// Records that an intruder may know the secrets of a user. A secret that cannot be decrypted does not stop the revocation.
+pub(super) async fn record(
+    transaction: &mut IamTransaction<'_>,
+    user: &User,
+    login: &Login,
+    key_ids: &[String],
+) -> Result<(), Error> {
+    let (service, row) =
+        (transaction.call.service, identity_keys::compromised_user(transaction.call.account, &user.name));
+    // Files can have the time of an earlier revocation, so it must not repeat after the clock was set back.
+    let after_last =
+        transaction.read::<Compromise>(row.clone()).await?.map_or(0, |last| last.0.as_millis() + 1);
+    let compromise = Compromise(service.clock.now().max(Timestamp::from_millis(after_last)));
+    transaction.put_row(row, &compromise);
+    for id in key_ids {
+        let key = transaction.read::<AccessKey>(identity_keys::access_key(id)).await?;
+        if let Some(secret) = key.and_then(|key| service.decrypt_secret(id, &key.secret).ok()) {
+            transaction.put_row(FileSecret::Key { id, secret: &secret }.row(service), &compromise);
+        }
+    }
+    let sealed = login.password.iter().flat_map(|password| password.previous.iter().chain([&password.hash]));
+    for hash in sealed.filter_map(|hash| service.root.master_key.open(hash, &purpose(&user.id)).ok()) {
+        transaction
+            .put_row(FileSecret::PasswordHash(&String::from_utf8_lossy(&hash)).row(service), &compromise);
+    }
+    Ok(())
+}
+
+impl IamService {
+    /// Returns the time of the last revocation of a user name, as setup files have it.
+    pub(super) async fn revocation_time(
+        &self,
+        account: AccountId,
+        user: &str,
+    ) -> Result<Option<String>, Error> {
+        Ok(self
+            .record(&identity_keys::compromised_user(account, user))
+            .await?
+            .map(|Compromise(at)| date::iso(at)))
+    }
+
+    /// Returns the reason why an entry of a file must not give a secret to a user, with the remedy.
+    pub(crate) async fn objection_to(
+        &self,
+        secret: FileSecret<'_>,
+        account: AccountId,
+        user: &str,
+        renewed_after: Option<&str>,
+    ) -> Result<Option<String>, Error> {
+        if self.record::<Compromise>(&secret.row(self)).await?.is_some() {
+            return Ok(Some("this secret was revoked; replace it".to_owned()));
+        }
+        let unknown =
+            self.revocation_time(account, user).await?.filter(|at| Some(at.as_str()) != renewed_after);
+        Ok(unknown.map(|at| {
+            format!("{user} was revoked; if this secret is newer, add renewed_after = {at:?} to its entry")
+        }))
+    }
+}
