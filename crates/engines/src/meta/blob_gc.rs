@@ -11,6 +11,8 @@ use rocksdb::Options;
 use super::Error;
 use super::db::Database;
 use super::keys::ColumnFamily;
+use super::space::SpareRoom;
+use crate::sys::disk::RealDisk;
 
 /// The collection begins when garbage is at least this percentage of all blob files, and more than the size
 /// of one file …
@@ -43,14 +45,17 @@ pub(super) fn configure(options: &mut Options) {
 #[derive(Default)]
 pub(super) struct BlobGarbageCollection {
     is_collected: bool,
+    room: SpareRoom,
 }
 
 impl BlobGarbageCollection {
     /// Turns the collection on or off if necessary.
     pub(super) fn update(&mut self, database: &Database) -> Result<(), Error> {
-        let total = bytes(database, "rocksdb.live-blob-file-size")?;
-        let garbage = bytes(database, "rocksdb.live-blob-file-garbage-size")?;
-        let is_due = is_due(self.is_collected, garbage, total);
+        let total = database.property(ColumnFamily::Inline, "rocksdb.live-blob-file-size")?;
+        let garbage = database.property(ColumnFamily::Inline, "rocksdb.live-blob-file-garbage-size")?;
+        // A running compaction has taken a part of its room already.
+        let is_due = is_due(self.is_collected, garbage, total)
+            && (self.is_collected || self.has_room(database, total.saturating_sub(garbage))?);
         if is_due != self.is_collected {
             let value = if is_due { "true" } else { "false" };
             let family = database.family(ColumnFamily::Inline)?;
@@ -66,6 +71,16 @@ impl BlobGarbageCollection {
         }
         Ok(())
     }
+
+    /// Returns whether the live bodies of the largest table fit on the disk once more. A compaction that fills it stops commits.
+    fn has_room(&mut self, database: &Database, live_bytes: u64) -> Result<bool, Error> {
+        let mut tables =
+            database.db.live_files().map_err(|error| Error::rocksdb("list", "the tables", &error))?;
+        tables.retain(|table| table.column_family_name == ColumnFamily::Inline.name());
+        let sizes = || tables.iter().map(|table| table.size as u64);
+        let needed_bytes = live_bytes / sizes().sum::<u64>().max(1) * sizes().max().unwrap_or_default();
+        Ok(self.room.suffices(&RealDisk, &database.path, needed_bytes))
+    }
 }
 
 fn is_due(is_collected: bool, garbage: u64, total: u64) -> bool {
@@ -74,11 +89,6 @@ fn is_due(is_collected: bool, garbage: u64, total: u64) -> bool {
         true => is_part(END_PERCENT),
         false => garbage > BEGIN_BYTES && is_part(BEGIN_PERCENT),
     }
-}
-
-fn bytes(database: &Database, property: &'static str) -> Result<u64, Error> {
-    let value = database.db.property_int_value_cf(database.family(ColumnFamily::Inline)?, property);
-    Ok(value.map_err(|error| Error::rocksdb("read", property, &error))?.unwrap_or_default())
 }
 
 #[cfg(test)]

@@ -33,6 +33,7 @@ use super::space;
 use super::space::ROWS_IN_MEMORY_MAX_BYTES;
 use super::space::RowsInMemory;
 use super::space::WriteBuffers;
+use super::tombstones;
 use super::vote;
 use super::vote::ReplicaPosition;
 use super::wal;
@@ -132,6 +133,8 @@ pub(super) struct Database {
     pub(super) path: PathBuf,
     /// Slot of the replica in this process.
     pub(super) slot: u64,
+    /// Most space that RocksDB preallocates for the log that begins with a flush.
+    pub(super) log_bytes: u64,
     is_read_only: bool,
     /// Number of replicas that are being built from this one.
     retentions: AtomicUsize,
@@ -174,6 +177,7 @@ impl Database {
             db,
             path: path.to_owned(),
             slot,
+            log_bytes: LOGS_MAX_BYTES.min(write_buffer_bytes as u64),
             is_read_only: false,
             retentions: AtomicUsize::new(0),
             rows_in_memory: Mutex::new(rows_in_memory),
@@ -237,6 +241,7 @@ impl Database {
             db,
             path: path.to_owned(),
             slot,
+            log_bytes: 0,
             is_read_only: true,
             retentions: AtomicUsize::new(0),
             rows_in_memory: Mutex::default(),
@@ -254,6 +259,13 @@ impl Database {
         self.db
             .cf_handle(family.name())
             .ok_or_else(|| Error::corrupt(family.name(), "the column family is missing"))
+    }
+
+    /// Returns a number that RocksDB keeps about a column family.
+    pub(super) fn property(&self, family: ColumnFamily, name: &'static str) -> Result<u64, Error> {
+        let value = self.db.property_int_value_cf(self.family(family)?, name);
+        let value = value.map_err(|error| Error::rocksdb("read", name, &error))?;
+        value.ok_or_else(|| Error::stopped(format!("RocksDB has no property {name}")))
     }
 
     /// Reads the bytes of a row.
@@ -468,6 +480,7 @@ fn family_options(family: ColumnFamily, cache: &Cache, write_buffer_bytes: usize
     options.set_arena_block_size(64 << 10);
     options.set_write_buffer_size(family_write_buffer_bytes(family, write_buffer_bytes));
     options.set_max_write_buffer_number(4);
+    tombstones::configure(&mut options);
     if family == ColumnFamily::Inline {
         bodies_apart(&mut options, cache);
     }

@@ -21,12 +21,11 @@ pub(super) fn prune(disk: &dyn Disk, database: &Database) -> Result<(), Error> {
     if database.retains_files() {
         return Ok(());
     }
-    let Ok(names) = disk.list(&archive) else { return Ok(()) };
+    let logs = archived(disk, database);
+    if logs.is_empty() {
+        return Ok(());
+    }
     let failed = |error: std::io::Error| Error::io("prune", &archive, &error);
-    let number = |name: &String| name.strip_suffix(".log").and_then(|stem| stem.parse::<u64>().ok());
-    let mut logs: Vec<(u64, PathBuf)> =
-        names.iter().filter_map(|name| Some((number(name)?, archive.join(name)))).collect();
-    logs.sort_unstable();
     let total = disk.space(&archive).map_err(failed)?.total_bytes;
     let mut left = KEPT_BYTES_MAX.min(total / KEPT_DIVISOR);
     for (_, log) in logs.iter().rev() {
@@ -40,4 +39,20 @@ pub(super) fn prune(disk: &dyn Disk, database: &Database) -> Result<(), Error> {
         }
     }
     Ok(())
+}
+
+/// Deletes all old logs but the newest, which can have a write that [`super::redo`] must complete.
+pub(super) fn keep_newest(disk: &dyn Disk, database: &Database) -> Result<(), Error> {
+    let mut logs = archived(disk, database);
+    logs.pop();
+    logs.iter().try_for_each(|(_, log)| disk.remove(log).map_err(|error| Error::io("prune", log, &error)))
+}
+
+/// Returns the old logs with their numbers, oldest first.
+fn archived(disk: &dyn Disk, database: &Database) -> Vec<(u64, PathBuf)> {
+    let archive = database.path.join("archive");
+    let numbered = |name: &String| Some((name.strip_suffix(".log")?.parse().ok()?, archive.join(name)));
+    let mut logs = Vec::from_iter(disk.list(&archive).unwrap_or_default().iter().filter_map(numbered));
+    logs.sort_unstable();
+    logs
 }

@@ -25,7 +25,6 @@ use super::Error;
 use super::ReplicaPlace;
 use super::ReplicaStatus;
 use super::Role;
-use super::blob_gc::BlobGarbageCollection;
 use super::catch_up::CatchUp;
 use super::catch_up::catch_up;
 use super::db::Database;
@@ -37,13 +36,13 @@ use super::event::ReplicaEvent;
 use super::event::ReplicaRecovery;
 use super::event::ReplicatedBatch;
 use super::files;
-use super::logs;
 use super::rebuild::rebuild;
 use super::rebuild::report_damage;
 use super::records::Commit;
 use super::redo;
 use super::replica_set::ReplicaSet;
 use super::space;
+use super::upkeep::FileUpkeep;
 use super::vote;
 use crate::sys::disk::RealDisk;
 use crate::sys::timer;
@@ -167,7 +166,7 @@ pub(super) struct ReplicaWorker {
     last_maintenance: Instant,
     /// `true` if the disk space for starts on a full disk is reserved.
     has_reserve: bool,
-    garbage: BlobGarbageCollection,
+    upkeep: FileUpkeep,
 }
 
 impl ReplicaWorker {
@@ -194,7 +193,7 @@ impl ReplicaWorker {
             identity: None,
             last_maintenance: timer::now(),
             has_reserve: true,
-            garbage: BlobGarbageCollection::default(),
+            upkeep: FileUpkeep::default(),
         };
         let spawned = std::thread::Builder::new().name(name).spawn(move || worker.run());
         spawned.map_err(|error| Error::stopped(error.to_string()))
@@ -325,11 +324,7 @@ impl ReplicaWorker {
                 return self.fail(error);
             }
             let keep = self.database().and_then(|database| {
-                logs::prune(&RealDisk, &database)?;
-                self.garbage.update(&database)?;
-                database.flush_if_room(&self.setup)?;
-                self.has_reserve = space::keep_reserve(&RealDisk, &database.path)
-                    .map_err(|error| Error::io("reserve", &database.path, &error))?;
+                self.has_reserve = self.upkeep.run(&database, &self.setup, &self.set)?;
                 Ok(())
             });
             return keep.unwrap_or_else(
@@ -427,7 +422,7 @@ impl ReplicaWorker {
         match opened {
             Ok(database) => {
                 self.existed = true;
-                self.garbage = BlobGarbageCollection::default();
+                self.upkeep = FileUpkeep::default();
                 // Maintenance repeats this, and logs errors.
                 self.has_reserve = space::keep_reserve(&RealDisk, &database.path).unwrap_or(false);
                 *self.replica.database.write() = Some(Arc::new(database));

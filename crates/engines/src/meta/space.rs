@@ -139,6 +139,27 @@ pub(super) fn release_reserve(disk: &dyn Disk, replica: &Path) -> bool {
     is_released
 }
 
+/// Free space for work that can wait.
+#[derive(Default)]
+pub(super) struct SpareRoom {
+    is_awaited: bool,
+}
+
+impl SpareRoom {
+    /// Returns whether the work may write this many bytes. The beginning of a wait is logged.
+    pub(super) fn suffices(&mut self, disk: &dyn Disk, replica: &Path, bytes: u64) -> bool {
+        let needed_bytes = bytes.saturating_add(RESERVE_BYTES);
+        // A probe of the whole size would take the room of running uploads.
+        let suffices = disk.space(replica).is_ok_and(|space| space.available_bytes >= needed_bytes)
+            && has_room(disk, replica, RESERVE_BYTES);
+        if !suffices && !self.is_awaited {
+            tracing::warn!(replica = %replica.display(), needed_bytes, "the metadata needs free space to release that of deleted objects");
+        }
+        self.is_awaited = !suffices;
+        suffices
+    }
+}
+
 /// Returns whether the rows of all logs fit on the disk once more.
 pub(super) fn has_room_for_logs(disk: &dyn Disk, replica: &Path) -> bool {
     let names = disk.list(replica).unwrap_or_default();

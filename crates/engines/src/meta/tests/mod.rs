@@ -2,6 +2,7 @@
 
 mod commits;
 mod damage;
+mod deletions;
 #[cfg(feature = "failpoints")]
 mod faults;
 mod garbage;
