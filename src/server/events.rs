@@ -61,7 +61,7 @@ fn own_client(target: &EventTarget) -> Result<Option<HttpClient>, String> {
         return Ok(None);
     }
     let connector =
-        Connector::new(&ClientFiles { ca, certificate, key }).map_err(|error| error.to_string())?;
+        Connector::with_dates(&ClientFiles { ca, certificate, key }).map_err(|error| error.to_string())?;
     Ok(Some(HttpClient::new(connector)))
 }
 

@@ -100,7 +100,8 @@ impl Connector {
     }
 
     /// Like [`Self::new`], but the server's own certificate in the CA file counts only within its dates.
-    pub(crate) fn with_dates(files: &ClientFiles) -> Result<Self, Error> {
+    #[doc(hidden)]
+    pub fn with_dates(files: &ClientFiles) -> Result<Self, Error> {
         let rule = if files.ca.is_some() { TrustRule::FileWithDates } else { TrustRule::SystemAndFile };
         Self::build(files, rule)
     }
