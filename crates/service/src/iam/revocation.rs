@@ -2,6 +2,7 @@
 //!
 //! 1. One transaction revokes all ways to sign in or to sign a request, with the links and the invitations.
 //! 2. The shares end one by one, because no intruder can add any now. After an interruption, the call is repeated.
+//! 3. The open uploads of visitors are aborted. After an interruption, they wait for a lifecycle rule.
 
 use super::Error;
 use super::access_key;
@@ -15,6 +16,7 @@ use super::login_profile;
 use super::name::Name;
 use super::people::profile;
 use super::share_link;
+use super::share_link::DeletedLinks;
 use crate::auth::Secret;
 use crate::s3::error_code::ErrorCode;
 use crate::store::identity_keys;
@@ -32,18 +34,21 @@ pub async fn revoke(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     let turn = call.service.passwords.turn_of(&call.context.budget_holder()).await?;
     let hash = call.service.hash_password(&turn, &unknown, &user.id).await?;
     drop(turn);
-    match revoke_credentials(call, (name, &user.id), &hash).await? {
+    let (home, links) = revoke_credentials(call, (name, &user.id), &hash).await?;
+    let shares = match home {
         Some(home) => end_shares(call, &user.id, &home).await,
         None => Ok(()),
-    }
+    };
+    // A repeated call no longer finds the links.
+    shares.and(links.abort_uploads(call.service).await)
 }
 
-/// Does the first step. `hash` is the new password, sealed for the user with this id. Returns the home of the user.
+/// Does the first step. `hash` is the new password, sealed for the user with this id. Returns its home and its links.
 async fn revoke_credentials(
     call: &IamContext<'_>,
     (name, user_id): (&Name, &str),
     hash: &[u8],
-) -> Result<Option<HomeFolder>, Error> {
+) -> Result<(Option<HomeFolder>, DeletedLinks), Error> {
     call.change(async |transaction| {
         let (user, mut login) = login::find(transaction, name).await?;
         if user.id != user_id {
@@ -62,11 +67,11 @@ async fn revoke_credentials(
         login::put(transaction, &user.id, &login);
         profile::remove_credentials(transaction, &user.name).await?;
         transaction.delete(identity_keys::app_passwords(call.account, &user.id));
-        share_link::delete_all(transaction, &user).await?;
+        let links = share_link::delete_all(transaction, &user).await?;
         invitation::delete_all(transaction, &user.id, &user.arn(call.account)).await?;
         // A key or link that is being created also writes this row.
         transaction.put(&user);
-        Ok(login.home)
+        Ok((login.home, links))
     })
     .await
 }

@@ -185,7 +185,7 @@ async fn rename_in_groups(transaction: &mut IamTransaction<'_>, user: &User, old
 
 /// DeleteUser. Without `force`, fails if the user has access keys, groups or policies.
 pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(), Error> {
-    call.change(async |transaction| {
+    let deleted = call.change(async |transaction| {
         let user: User = transaction.find(name).await?;
         let account = call.account;
         let keys = access_key::ids(transaction, name).await?;
@@ -217,7 +217,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
         if let Some(key) = external::row_key(&user.id) {
             transaction.delete(key);
         }
-        share_link::delete_all(transaction, &user).await?;
+        let links = share_link::delete_all(transaction, &user).await?;
         share::delete_all(transaction, &user.id).await?;
         profile::follow(transaction, name, None).await?;
         transaction.delete(identity_keys::sessions(account, &user.id));
@@ -225,9 +225,13 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
         transaction.delete(identity_keys::share_names(account, &user.id));
         transaction.delete(identity_keys::team_names(account, &user.id));
         transaction.delete(User::KEY(account, name));
-        Ok(())
-    })
-    .await
+        Ok(links)
+    });
+    // The user is gone, so the call could not be repeated after an error.
+    if let Err(error) = deleted.await?.abort_uploads(call.service).await {
+        tracing::warn!(%error, %name, "uploads through the links of a deleted user stay open until a lifecycle rule ends them");
+    }
+    Ok(())
 }
 
 fn check_deletable(user: &User, has_keys: bool, has_password: bool) -> Result<(), Error> {

@@ -17,7 +17,7 @@ use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 
 impl Server {
-    async fn end_compromise(&self, name: &str) {
+    pub(super) async fn end_compromise(&self, name: &str) {
         let operator = self.service.operator("DeleteUser", None);
         let call = IamContext::new(self.service.iam(), &operator, revocation::ACTION).unwrap();
         Box::pin(revocation::revoke(&call, &Name::new(name, Name::SHORT).unwrap())).await.unwrap();

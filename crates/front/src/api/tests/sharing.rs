@@ -294,6 +294,24 @@ async fn the_upload_of_a_visitor_belongs_to_its_link() {
 }
 
 #[actix_rt::test]
+async fn the_upload_of_a_visitor_ends_when_the_owner_of_its_link_is_revoked_or_deleted() {
+    for is_deleted in [false, true] {
+        let server = server_with_files().await;
+        let link = server.share(&server.user("alice", "s3:*").await, folder("upload")).await;
+        let visitor = visitor(&server.visit(&link).await.1);
+        let begun = server.on_console(Some(&visitor), "POST", "/bkt/photos/new?uploads", &[], b"").await;
+        let upload = format!("/bkt/photos/new?uploadId={}", begun.element("UploadId"));
+        assert_eq!(server.send("GET", &upload, &[], b"").await.status, 200);
+        if is_deleted {
+            server.remove_person("alice").await
+        } else {
+            server.end_compromise("alice").await
+        }
+        assert_eq!(server.send("GET", &upload, &[], b"").await.status, 404);
+    }
+}
+
+#[actix_rt::test]
 async fn a_link_has_the_permissions_that_its_owner_has_now() {
     let server = server_with_files().await;
     let alice = server.user("alice", "s3:GetObject s3:ListBucket").await;

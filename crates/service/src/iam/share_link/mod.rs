@@ -43,6 +43,8 @@ use crate::store::records::ShareLinkUse;
 use crate::store::records::SharedAccess;
 use crate::store::records::User;
 
+pub(super) use uploads::DeletedLinks;
+
 pub(super) use password::PasswordChecks;
 pub(super) use policy::literal;
 pub(super) use policy::visitor_policy;
@@ -311,18 +313,26 @@ pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
     call.service.store.identities().commit(transaction).await?;
     call.context.entry(call.action, &info.link.arn(id)).changed();
     call.service.unbind_link(id, &info.link).await?;
-    call.service.abort_uploads_of(id, &info.link).await
+    DeletedLinks::default().with(id, &info.link).abort_uploads(call.service).await
 }
 
-/// Deletes the links of a user that is being deleted.
-pub(super) async fn delete_all(transaction: &mut IamTransaction<'_>, user: &User) -> Result<(), Error> {
+/// Deletes the links of a user.
+pub(super) async fn delete_all(
+    transaction: &mut IamTransaction<'_>,
+    user: &User,
+) -> Result<DeletedLinks, Error> {
+    let mut deleted = DeletedLinks::default();
     for id in ids(transaction, user).await? {
+        // A damaged row must not keep its user from being deleted or revoked.
+        if let Ok(Some(link)) = transaction.call.service.record(&identity_keys::share_link(&id)).await {
+            deleted = deleted.with(&id, &link);
+        }
         transaction.delete(identity_keys::share_link(&id));
         transaction.delete(identity_keys::share_link_use(&id));
         transaction.delete(identity_keys::share_link_state(&id));
         transaction.delete(identity_keys::share_link_of(transaction.call.account, &user.id, &id));
     }
-    Ok(())
+    Ok(deleted)
 }
 
 /// Writes the new name of a user into its links.
