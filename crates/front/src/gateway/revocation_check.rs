@@ -43,7 +43,7 @@ impl RevocationCheck {
     }
 
     /// Fails if the credentials have ended since they were verified.
-    pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Error>> {
+    pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Error>> {
         *self = match std::mem::take(self) {
             Self::Due { service, caller, since } if timer::now() >= since + AUTHENTICATION_TIME => {
                 Self::Running(async move { service.iam().require_unrevoked(&caller).await }.boxed_local())

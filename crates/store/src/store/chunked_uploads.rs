@@ -14,6 +14,7 @@ use super::change::Provenance;
 use super::uploads::completed_outcome;
 use crate::base::BucketId;
 use crate::base::UploadId;
+use crate::crypto::DataKey;
 use crate::meta::RowScope;
 use crate::meta::keys;
 use crate::meta::records::Layout;
@@ -22,6 +23,9 @@ use crate::meta::records::Part;
 use crate::meta::records::PartEntry;
 use crate::meta::records::Upload;
 use crate::s3::name::ObjectKey;
+use crate::store::ObjectReader;
+use crate::store::OpenError;
+use crate::store::objects::object::PendingObject;
 use crate::sys::failpoint::failpoint;
 
 impl UploadTable<'_> {
@@ -45,6 +49,28 @@ impl UploadTable<'_> {
             if self.store.replace_row(row.clone(), Some(upload.revision), &upload.record).await? {
                 return Ok(Some(outcome));
             }
+        }
+    }
+
+    /// Opens the content that the parts of an upload would have as an object. Also returns these parts, as `plan` has ordered them.
+    #[doc(hidden)]
+    pub async fn read_joined<R>(
+        self,
+        bucket: BucketId,
+        upload: &Upload,
+        data_key: Option<&DataKey>,
+        plan: impl Fn(&Upload, &[Part]) -> Result<Completion, R>,
+    ) -> Result<(ObjectReader, Vec<PartEntry>), UpdateError<R>> {
+        let guard = self.store.guards.active_reads.enter(self.store.metadata.newest_commit());
+        let (parts, _) = self.parts_in(Some(bucket), &upload.id, 0, PARTS_MAX).await?;
+        let completion = plan(upload, &parts).map_err(UpdateError::Refused)?;
+        let PendingObject { mut object, parts, .. } = self.pending_object(upload, completion);
+        object.body.layout = Layout::Parts(parts.clone());
+        match self.store.blobs().open_guarded(guard, &object, 0..object.head.size, data_key, None).await {
+            Ok(reader) => Ok((reader, parts)),
+            // A part was replaced after it was read.
+            Err(OpenError::Changed) => Err(Error::Overloaded.into()),
+            Err(OpenError::Store(error)) => Err(error.into()),
         }
     }
 

@@ -14,6 +14,10 @@ use serde_json::json;
 use super::Response;
 use super::Server;
 use crate::api::webdav::WebDav;
+use crate::s3::checksum::ChecksumAlgorithm;
+use crate::s3::checksum::Hasher;
+use crate::sys::disk::Disk as _;
+use crate::sys::disk::RealDisk;
 
 /// The password with which people register in these tests.
 const PASSWORD: &str = "First-pass1";
@@ -171,4 +175,51 @@ async fn only_pages_of_the_allowed_origins_may_read_replies() {
         assert_eq!(reply.header("access-control-allow-origin"), expected);
         assert_eq!(reply.header("access-control-allow-credentials"), None);
     }
+}
+
+#[actix_rt::test]
+async fn chunks_replace_a_file_only_if_they_have_its_checksum() {
+    const ENCRYPTION: &str = "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>\
+        <SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
+    let (server, credentials) = (Server::new(), format!("ada:{PASSWORD}"));
+    let (ada, large) = (server.registered("ada", 1 << 30).await, "x".repeat(100_000));
+    let send = async |method: &str, name: &str, body: &str, sum: &str| {
+        let request = TestRequest::with_uri(&format!("/remote.php/dav/uploads/ada/1/{name}"))
+            .method(method.parse().unwrap())
+            .append_header(("destination", "/remote.php/dav/files/ada/file"))
+            .append_header(("oc-checksum", sum));
+        server.on_drive(request.set_payload(body.to_owned()), &credentials).await.status
+    };
+    for (name, algorithm) in [("SHA1", ChecksumAlgorithm::Sha1), ("MD5", ChecksumAlgorithm::Md5)] {
+        let (mut hasher, whole) = (Hasher::new(algorithm), format!("{large}right"));
+        hasher.update(whole.as_bytes());
+        let sum = format!("{name}:{}", hex::encode(hasher.finish().value()));
+        ada.put(&["file"]).await;
+        for (last, status, content) in [("wrong", 400, "file"), ("right", 204, &whole)] {
+            for (method, name, body) in [("MKCOL", "", ""), ("PUT", "2", last), ("PUT", "1", &large)] {
+                assert_eq!(send(method, name, body, &sum).await, 201, "{method}");
+            }
+            assert_eq!(send("MOVE", ".file", "", &sum).await, status, "{name}");
+            assert!(server.get_from_drive(1, &credentials, "file").await.text() == content, "{name}");
+        }
+        let encrypted =
+            server.send("PUT", &format!("/{}?encryption", ada.home), &[], ENCRYPTION.as_bytes()).await;
+        assert_eq!(encrypted.status, 200);
+    }
+}
+
+#[actix_rt::test]
+async fn a_lost_chunk_ends_its_upload_and_replaces_no_file() {
+    let (server, credentials) = (Server::new(), format!("ada:{PASSWORD}"));
+    server.registered("ada", 1 << 30).await.put(&["file"]).await;
+    let send = async |method: &str, name: &str, bytes: usize| {
+        let request = TestRequest::with_uri(&format!("/remote.php/dav/uploads/ada/1/{name}"))
+            .method(method.parse().unwrap())
+            .append_header(("destination", "/remote.php/dav/files/ada/file"));
+        server.on_drive(request.set_payload(vec![7; bytes]), &credentials).await.status
+    };
+    assert_eq!((send("MKCOL", "", 0).await, send("PUT", "1", 100_000).await), (201, 201));
+    server.fixture.files().iter().for_each(|(_, file)| RealDisk.remove(file).unwrap());
+    assert_eq!((send("MOVE", ".file", 0).await, send("PROPFIND", "", 0).await), (500, 404));
+    assert_eq!(server.get_from_drive(1, &credentials, "file").await.text(), "file");
 }

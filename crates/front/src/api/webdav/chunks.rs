@@ -27,13 +27,19 @@ impl DavCall<'_, '_> {
                 .map(|()| StatusCode::CREATED)?,
             ("DELETE", name) => drive.delete_chunks(id, name).await.map(|()| StatusCode::NO_CONTENT)?,
             ("PROPFIND", None) => return self.find_among(body, drive.chunks(id).await?).await,
-            ("MOVE", Some(".file")) => {
-                let (to, new) = (self.destination().await?, self.new_file()?);
-                let met = self.met_with(&to, self.request.text("overwrite")? == Some("F")).await?;
-                return Ok(self.dated(&drive.join_chunks((id, length), (&to, new), &met).await?));
-            }
+            ("MOVE", Some(".file")) => return Box::pin(self.join(id, length)).await,
             _ => return Err(Error::new(ErrorCode::MethodNotAllowed)),
         };
         Ok(Reply::empty(status))
+    }
+
+    async fn join(&self, id: &str, length: Option<u64>) -> Result<Reply, Error> {
+        let (new, mut revocation) = (self.new_file()?, self.admitted.revocation_check());
+        let verified = self.drive.verify_chunks(id, length, self.file_checksums()?.first()).await?;
+        // The verification can take minutes, so credentials, destination and locks are checked after it.
+        std::future::poll_fn(|task| revocation.poll(task)).await?;
+        let to = self.destination().await?;
+        let met = self.met_with(&to, self.request.text("overwrite")? == Some("F")).await?;
+        Ok(self.dated(&self.drive.join_chunks(id, &verified, (&to, new), &met).await?))
     }
 }

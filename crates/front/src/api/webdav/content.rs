@@ -144,19 +144,29 @@ impl DavCall<'_, '_> {
             return Err(Error::new(ErrorCode::IncompleteBody));
         }
         headers.length = headers.length.or(expected);
-        let sums = self.request.text("oc-checksum")?.filter(|_| is_whole).unwrap_or_default();
-        for (name, text) in sums.split(' ').filter_map(|sum| sum.split_once(':')) {
-            let (digests, value) = (&mut headers.expected_digests, hex::decode(text).unwrap_or_default());
-            let unreadable = || invalid("OC-Checksum cannot be read.");
-            if name.eq_ignore_ascii_case("SHA1") {
-                digests.checksum =
-                    Some(Checksum::new(ChecksumAlgorithm::Sha1, value).ok_or_else(unreadable)?);
-                digests.algorithm = Some(ChecksumAlgorithm::Sha1);
-            } else if name.eq_ignore_ascii_case("MD5") {
-                digests.md5 = Some(value.try_into().map_err(|_| unreadable())?);
+        for sum in if is_whole { self.file_checksums()? } else { Vec::new() } {
+            let digests = &mut headers.expected_digests;
+            match sum.algorithm() {
+                ChecksumAlgorithm::Md5 => digests.md5 = sum.value().try_into().ok(),
+                algorithm => (digests.algorithm, digests.checksum) = (Some(algorithm), Some(sum)),
             }
         }
         body.open(headers)
+    }
+
+    /// Returns the SHA-1 and the MD5 that a sync client has sent for the whole file.
+    pub(super) fn file_checksums(&self) -> Result<Vec<Checksum>, Error> {
+        let parse = |(name, text): (&str, &str)| {
+            let algorithm = match name.to_ascii_uppercase().as_str() {
+                "SHA1" => ChecksumAlgorithm::Sha1,
+                "MD5" => ChecksumAlgorithm::Md5,
+                _ => return None,
+            };
+            let sum = Checksum::new(algorithm, hex::decode(text).unwrap_or_default());
+            Some(sum.ok_or_else(|| invalid("OC-Checksum cannot be read.")))
+        };
+        let sums = self.request.text("oc-checksum")?.unwrap_or_default();
+        sums.split(' ').filter_map(|sum| sum.split_once(':')).filter_map(parse).collect()
     }
 
     pub(super) fn written(&self, entry: &WrittenEntry) -> Reply {

@@ -174,7 +174,6 @@ impl<'a> BlobStore<'a> {
         range: Range<u64>,
         data_key: Option<&DataKey>,
     ) -> Result<ObjectReader, OpenError> {
-        let Range { start, end } = range;
         if object.record.body.encryption.is_some() != data_key.is_some() {
             return Err(
                 Error::internal("open", "an encrypted object is read with its key, others without").into()
@@ -185,18 +184,31 @@ impl<'a> BlobStore<'a> {
             let bytes = self.read_inline((owner, id), object.record.head.size, &range, data_key).await?;
             return Ok(ObjectReader::from_bytes(bytes));
         }
-        let mut read_guard = self.store.guards.active_reads.enter(self.store.metadata.newest_commit());
+        let read_guard = self.store.guards.active_reads.enter(self.store.metadata.newest_commit());
         // The reclaim job of shared engines waits long enough for this read.
         if !self.store.is_shared() && self.store.objects().has_changed(object).await? {
             return Err(OpenError::Changed);
         }
-        let ReadPlan { segments, encrypted_ranges, .. } = self.plan(&object.record, range, data_key).await?;
-        let archived = self.archived_source(&object.record, &segments).await?.map(|archived| archived.id);
+        let progress = bucket.map(|bucket| ReadProgress::new(self.store, bucket, object, range.start));
+        self.open_guarded(read_guard, &object.record, range, data_key, progress).await
+    }
+
+    /// Opens a range of content whose rows were current after the guard was taken.
+    pub(in crate::store) async fn open_guarded(
+        self,
+        mut read_guard: ReadGuard,
+        object: &records::Object,
+        range: Range<u64>,
+        data_key: Option<&DataKey>,
+        progress: Option<ReadProgress>,
+    ) -> Result<ObjectReader, OpenError> {
+        let Range { start, end } = range;
+        let ReadPlan { segments, encrypted_ranges, .. } = self.plan(object, range, data_key).await?;
+        let archived = self.archived_source(object, &segments).await?.map(|archived| archived.id);
         read_guard.pin_blobs(match archived {
             Some(id) => vec![id],
             None => segments.iter().filter_map(Segment::blob).collect(),
         });
-        let progress = bucket.map(|bucket| ReadProgress::new(self.store, bucket, object, start));
         let stream = if archived.is_none() && matches!(*self.store.parts, PartEngine::Local(_)) {
             let stream = self.segment_stream(segments, read_guard);
             content(futures_util::stream::unfold(stream, SegmentStream::step), encrypted_ranges, progress)

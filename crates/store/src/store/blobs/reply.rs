@@ -66,7 +66,7 @@ impl BrokenRead {
 }
 
 /// Object and position of a running read.
-pub(super) struct ReadProgress {
+pub(in crate::store) struct ReadProgress {
     bucket: Arc<Bucket>,
     row: RowKey,
     revision: u64,

@@ -8,6 +8,7 @@ use super::conditions::failed;
 use super::conflict;
 use super::content::FileDetails;
 use super::content::WrittenEntry;
+use super::content::checksum_of;
 use super::entry::DriveEntry;
 use super::not_found;
 use crate::ops::Error;
@@ -21,6 +22,7 @@ use crate::ops::multipart::create;
 use crate::ops::multipart::upload_part;
 use crate::ops::object::NewObjectAttributes;
 use crate::ops::object::OBJECT_BYTES_MAX;
+use crate::s3::checksum::Checksum;
 use crate::s3::checksum::ChecksumAlgorithm;
 use crate::s3::checksum::ChecksumType;
 use crate::s3::checksum::ObjectChecksum;
@@ -28,6 +30,7 @@ use crate::s3::error_code::ErrorCode;
 use crate::s3::etag::ETag;
 use crate::s3::name::ObjectKey;
 use crate::s3::operation::Operation;
+use crate::store;
 use crate::store::ByteSource;
 use crate::store::Completion;
 use crate::store::PARTS_MAX;
@@ -235,10 +238,44 @@ impl Drive<'_> {
         deleted.await
     }
 
-    /// Makes the chunks of an upload a file, which has `length` bytes if that is known.
+    /// Reads the chunks of an upload, and returns them if they are undamaged and have the expected checksum. Otherwise the
+    /// upload ends, because a client would resume it with the same chunks.
+    pub async fn verify_chunks(
+        &self,
+        id: &str,
+        length: Option<u64>,
+        expected: Option<&Checksum>,
+    ) -> Result<Vec<PartEntry>, Error> {
+        let folder = self.chunk_folder(id).await?;
+        self.files
+            .operate(&folder.home, Operation::UploadPart, folder.key.as_str(), async |_| Ok(()))
+            .await?;
+        let (upload, uploads) = (folder.upload()?, self.files.store().uploads());
+        let data_key = match &upload.encryption {
+            Some(encryption) => Some(self.files.service.open_own(encryption).await?),
+            None => None,
+        };
+        let plan = |upload: &Upload, parts: &[Part]| plan(upload, parts, length);
+        let (reader, parts) = uploads.read_joined(folder.home.id(), upload, data_key.as_ref(), plan).await?;
+        let algorithm = expected.map_or(ChecksumAlgorithm::Crc32, Checksum::algorithm);
+        let error = match checksum_of(reader, algorithm).await {
+            Ok(found) if expected.is_none_or(|expected| *expected == found) => return Ok(parts),
+            Ok(_) => Error::with(
+                ErrorCode::BadDigest,
+                "The chunks do not have the checksum of the file. Upload it again.",
+            ),
+            Err(damage @ store::Error::Damaged { .. }) => damage.into(),
+            Err(passing) => return Err(passing.into()),
+        };
+        uploads.abort(folder.home.id(), &folder.key, &upload.id).await?;
+        Err(error)
+    }
+
+    /// Makes the chunks of an upload a file, if they are still those that were verified.
     pub async fn join_chunks(
         &self,
-        (id, length): (&str, Option<u64>),
+        id: &str,
+        verified: &[PartEntry],
         (to, new): (&DriveLocation, FileDetails),
         met: &MetConditions,
     ) -> Result<WrittenEntry, Error> {
@@ -247,26 +284,24 @@ impl Drive<'_> {
         let old = self.prepare_file((&bucket, path), met).await?;
         if upload.encryption.is_none() && self.files.service.default_key_holder(&bucket.row, None)?.is_some()
         {
-            return Err(conflict("The chunks in the home are not encrypted, but the file must be."));
+            return Err(conflict(
+                "The chunks in the home are not encrypted, but the file must be. Ask for an encrypted home, or use the console.",
+            ));
         }
         let (key, conditions) = (object_key(&path.stem)?, met.on(path));
         let joined =
             self.files.operate(&bucket, Operation::CompleteMultipartUpload, &path.stem, async |call| {
                 let new = call.new_object(&bucket.row, new.attributes(&path.stem, old.as_ref())).await?;
+                let plan = |upload: &Upload, parts: &[Part]| match plan(upload, parts, None)? {
+                    planned if planned.parts == verified => Ok(planned),
+                    _ => Err(conflict("A chunk has changed while the file was verified.")),
+                };
                 let check = |current: Option<&ObjectHead>| {
                     conditions.write(current.map(|head| &head.etag)).map_err(|_| failed())
                 };
                 let (source, uploads) =
                     ((folder.home.id(), &folder.key, &upload.id), self.files.store().uploads());
-                Ok(uploads
-                    .complete_as(
-                        source,
-                        (&bucket.row, &key),
-                        &new,
-                        |upload, parts| plan(upload, parts, length),
-                        check,
-                    )
-                    .await?)
+                Ok(uploads.complete_as(source, (&bucket.row, &key), &new, plan, check).await?)
             });
         let etag = joined.await?.ok_or_else(not_found)?.etag;
         Ok(WrittenEntry { id: file_id(bucket.id(), &path.stem), etag: Some(etag), is_new: old.is_none() })

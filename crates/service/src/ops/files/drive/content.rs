@@ -33,6 +33,7 @@ use crate::s3::condition::WriteConditions;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::etag::ETag;
 use crate::s3::operation::Operation;
+use crate::store;
 use crate::store::ByteSource;
 use crate::store::Object;
 use crate::store::ObjectReader;
@@ -159,18 +160,13 @@ impl Drive<'_> {
     pub async fn sha1(&self, at: &DriveLocation) -> Result<Checksum, Error> {
         let _turn = self.files.service.files(self.files.context).await?;
         let read = self.read(at, Operation::GetObject, Default::default()).await?;
-        let Some(FileContent::Get(get::Output::Found(_, _, mut reader))) = read else {
+        let Some(FileContent::Get(get::Output::Found(_, _, reader))) = read else {
             return Err(Error::with(
                 ErrorCode::MethodNotAllowed,
                 "Only a file that is stored here has a checksum.",
             ));
         };
-        let mut hasher = Hasher::new(ChecksumAlgorithm::Sha1);
-        while let Some(piece) = poll_fn(|task| reader.poll_next(task)).await {
-            hasher.update(&piece?);
-            tokio::task::yield_now().await;
-        }
-        Ok(hasher.finish())
+        Ok(checksum_of(reader, ChecksumAlgorithm::Sha1).await?)
     }
 
     /// Checks that a file can be written at a path. Returns the file that is there.
@@ -267,4 +263,17 @@ impl Drive<'_> {
             .operate(bucket, Operation::PutObject, key, async |call| put::run(call, input, body).await);
         Ok(put.await.map_err(gone_as_failed)?.etag)
     }
+}
+
+/// Reads content to its end, and lets other requests run in between.
+pub(super) async fn checksum_of(
+    mut reader: ObjectReader,
+    algorithm: ChecksumAlgorithm,
+) -> Result<Checksum, store::Error> {
+    let mut hasher = Hasher::new(algorithm);
+    while let Some(piece) = poll_fn(|task| reader.poll_next(task)).await {
+        hasher.update(&piece?);
+        tokio::task::yield_now().await;
+    }
+    Ok(hasher.finish())
 }
