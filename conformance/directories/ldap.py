@@ -96,6 +96,19 @@ def groups_give_rights(company: Company) -> None:
     equal(company.site.writable((got.access_key, got.secret_key, got.session_token), "ann", "bob"), ["bob"], "minio-py")
 
 
+@check("with console.external_homes, a person has a home and a name until the account ends")
+def homes(company: Company) -> None:
+    site, (person, _) = company.site, company.member("hana")
+    company.directory.change(person, "changetype: modify", "replace: displayName", "displayName: Hana Ito")
+    site.restart({**company.settings, "HOLDALL_CONSOLE_EXTERNAL_HOMES": "true"})
+    session = site.console("sign-in", {"user": "hana", "password": PASSWORD})
+    site.restart(company.settings)
+    equal(session["display_name"], "Hana Ito")
+    site.client("s3", keys_of(session)).put_object(Bucket=session["home"], Key="file", Body=b"mine")
+    company.directory.set_disabled(person, True)
+    company.await_access([keys_of(session)], "hana", [False])
+
+
 @check("wrong names and passwords get one answer, and guesses are limited")
 def wrong_passwords(company: Company) -> None:
     site = company.site

@@ -292,5 +292,21 @@ def other_settings(company: Company) -> None:
     true("WebIdentityAccessToken" in refusal(assume, site, provider.token("HS256")), "no access token")
 
 
+@check("a person gets a name, and a home only with console.external_homes")
+def homes(company: Company) -> None:
+    site, provider = company.site, company.provider
+
+    def sign_in() -> Any:
+        return site.console("provider-code", {"client_id": "files", **provider.answer(sub="hana", policy="red", name="Hana Ito")})
+
+    site.restart(provider.variables())
+    session = sign_in()
+    equal((session["display_name"], session["home"]), ("Hana Ito", None))
+    site.restart({**provider.variables(), "HOLDALL_CONSOLE_EXTERNAL_HOMES": "true"})
+    session = sign_in()
+    site.client("s3", keys_of(session)).put_object(Bucket=session["home"], Key="file", Body=b"mine")
+    equal(sign_in()["home"], session["home"], "the home at the next sign-in")
+
+
 if __name__ == "__main__":
     main("directories/openid", Company())

@@ -9,7 +9,7 @@ use super::given::Given;
 use super::setting::PLAIN;
 use super::setting::Setting;
 
-pub(super) const SITE: [Setting; 8] = [
+pub(super) const SITE: [Setting; 9] = [
     Setting {
         key: "console.name",
         variable: "HOLDALL_SITE_NAME",
@@ -36,6 +36,15 @@ pub(super) const SITE: [Setting; 8] = [
         default: "false",
         allowed: "true or false",
         apply: |config, given| given.truth().map(|is_on| config.site.needs_approval = is_on),
+        ..PLAIN
+    },
+    Setting {
+        key: "console.external_homes",
+        variable: "HOLDALL_CONSOLE_EXTERNAL_HOMES",
+        meaning: "Give people of an LDAP directory or an OpenID provider a home with console.home_quota when they sign in to the console",
+        default: "false",
+        allowed: "true or false",
+        apply: |config, given| given.truth().map(|is_on| config.site.external_homes = is_on),
         ..PLAIN
     },
     Setting {
@@ -99,6 +108,8 @@ pub struct SiteSettings {
     pub name: String,
     pub logo: Option<PathBuf>,
     pub needs_approval: bool,
+    /// `true` if people of a directory or provider get a home when they sign in.
+    pub external_homes: bool,
     pub mail: Option<MailSettings>,
 }
 
@@ -125,7 +136,13 @@ pub enum MailSecurity {
 
 impl Default for SiteSettings {
     fn default() -> Self {
-        Self { name: "Holdall".to_owned(), logo: None, needs_approval: false, mail: None }
+        Self {
+            name: "Holdall".to_owned(),
+            logo: None,
+            needs_approval: false,
+            external_homes: false,
+            mail: None,
+        }
     }
 }
 
@@ -135,6 +152,7 @@ pub struct GivenSite {
     name: Option<String>,
     logo: Option<PathBuf>,
     needs_approval: bool,
+    external_homes: bool,
     /// Address at which people reach the console, with a slash at its end.
     pub url: Option<String>,
     mail_server: Option<(MailSecurity, String, u16)>,
@@ -153,8 +171,17 @@ impl fmt::Debug for GivenSite {
 impl GivenSite {
     /// Returns the settings of the site, or the message for a contradiction.
     pub fn checked(&self) -> Result<SiteSettings, &'static str> {
-        let Self { name, logo, needs_approval, url, mail_server, mail_from, mail_user, mail_password } =
-            self.clone();
+        let Self {
+            name,
+            logo,
+            needs_approval,
+            external_homes,
+            url,
+            mail_server,
+            mail_from,
+            mail_user,
+            mail_password,
+        } = self.clone();
         let login = match (mail_user, mail_password) {
             (Some(user), Some(password)) => Some((user, password)),
             (None, None) => None,
@@ -168,7 +195,13 @@ impl GivenSite {
             }
             _ => return Err("mail needs both mail.server and mail.from"),
         };
-        Ok(SiteSettings { name: name.unwrap_or(SiteSettings::default().name), logo, needs_approval, mail })
+        Ok(SiteSettings {
+            name: name.unwrap_or(SiteSettings::default().name),
+            logo,
+            needs_approval,
+            external_homes,
+            mail,
+        })
     }
 }
 

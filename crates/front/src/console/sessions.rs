@@ -5,12 +5,14 @@ use serde::Deserialize;
 use super::calls::Call;
 use super::calls::json;
 use crate::auth::Secret;
+use crate::base::Caller;
 use crate::http::reply::Reply;
 use crate::iam::console_session;
 use crate::iam::console_session::ConsoleSession;
 use crate::iam::external;
 use crate::iam::external::openid;
 use crate::iam::external::openid::RedeemedCode;
+use crate::iam::home;
 use crate::iam::sign_in;
 use crate::s3::date::iso;
 use crate::s3::error::Error;
@@ -88,7 +90,7 @@ pub async fn reply(call: &Call<'_>, session: &ConsoleSession) -> Result<Reply, E
 pub(super) async fn describe(call: &Call<'_>, session: &ConsoleSession) -> Result<serde_json::Value, Error> {
     let ConsoleSession { credentials, lifetime, caller, is_administrator } = session;
     // A person can work without the home folder, for example when the disks are full.
-    let home = call.service.home_folder(caller).await.unwrap_or_else(|error| {
+    let home = Box::pin(home_of(call, caller)).await.unwrap_or_else(|error| {
         tracing::warn!(arn = caller.arn, %error, "cannot create a home folder");
         None
     });
@@ -108,4 +110,12 @@ pub(super) async fn describe(call: &Call<'_>, session: &ConsoleSession) -> Resul
         "home": home,
         "administrator": is_administrator,
     }))
+}
+
+/// Returns the bucket of a caller's home folder, and creates the one that is due.
+async fn home_of(call: &Call<'_>, caller: &Caller) -> Result<Option<String>, Error> {
+    if call.site.settings.external_homes {
+        home::give_external(call.service.iam(), caller, call.settings.home_quota).await?;
+    }
+    call.service.home_folder(caller).await
 }

@@ -7,6 +7,7 @@ use super::Error;
 use super::IamService;
 use super::context::IamContext;
 use super::entity::Entity as _;
+use super::external::is_external;
 use super::home_policy;
 use super::login;
 use super::name::Name;
@@ -59,6 +60,26 @@ pub async fn set(call: &IamContext<'_>, name: &Name, quota: Option<u64>) -> Resu
     .await?;
     let user = call.service.load_user_by_name(call.account, name).await?;
     Ok(user.ok_or_else(|| no_such(User::KIND, name))?.caller)
+}
+
+/// Gives a person of a directory or provider a home folder, unless the person has one. Other callers get none.
+pub async fn give_external(service: &IamService, caller: &Caller, quota: Option<u64>) -> Result<(), Error> {
+    let Principal::User { name, id, .. } = &caller.principal else { return Ok(()) };
+    let Some(name) = Name::existing(name, Name::LONG).filter(|_| is_external(id)) else { return Ok(()) };
+    let operator = service.operator("CreateHome", None);
+    let call = IamContext::new(service, &operator, "iam:PutUserPolicy")?;
+    call.change(async |transaction| {
+        transaction.may_only_read = true;
+        let (mut user, mut login) = login::find(transaction, &name).await?;
+        // An inline policy with this name is one that an administrator has written, and it may have a Deny.
+        if user.id == *id && login.home.is_none() && !user.policies.inline.contains_key(POLICY) {
+            login.home = Some(give(&mut user, quota));
+            transaction.put(&user);
+            login::put(transaction, &user.id, &login);
+        }
+        Ok(())
+    })
+    .await
 }
 
 /// Returns the home folder of a caller.

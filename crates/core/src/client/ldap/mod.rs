@@ -45,6 +45,9 @@ const STATE_ATTRIBUTES: [&str; 7] = [
 /// Attributes with the time of the last change of the password: in Active Directory, OpenLDAP, FreeIPA and 389 Directory Server.
 const PASSWORD_ATTRIBUTES: [&str; 4] = ["pwdLastSet", "pwdChangedTime", "krbLastPwdChange", "pwdUpdateTime"];
 
+/// Attribute with the name for people (RFC 2798).
+const DISPLAY_NAME: &str = "displayName";
+
 /// Attribute of Active Directory with the security identifier of a person or group.
 const SID: &str = "objectSid";
 
@@ -109,6 +112,8 @@ pub struct DirectoryPerson {
     raw_dn: String,
     /// The login name as the directory writes it.
     pub login: String,
+    /// The name for people. It is empty if the entry has none.
+    pub display_name: String,
     /// All login names of the entry.
     logins: Vec<String>,
     pub is_disabled: bool,
@@ -315,7 +320,7 @@ fn attributes(logins: &[LoginAttribute]) -> Vec<&str> {
         .chain(ID_ATTRIBUTES)
         .chain(STATE_ATTRIBUTES)
         .chain(PASSWORD_ATTRIBUTES)
-        .chain([SID, PRIMARY_GROUP])
+        .chain([SID, PRIMARY_GROUP, DISPLAY_NAME])
         .collect()
 }
 
@@ -342,6 +347,7 @@ fn person(entry: &LdapEntry, logins: Vec<String>, now: Timestamp) -> Result<Dire
         id,
         dn,
         raw_dn: entry.dn.clone(),
+        display_name: entry.text(DISPLAY_NAME).unwrap_or_default().to_owned(),
         login,
         logins,
         is_disabled: is_disabled(entry, now),

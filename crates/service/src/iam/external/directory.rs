@@ -191,7 +191,12 @@ pub(super) async fn facts(
     let all = own.into_iter().chain(groups.iter().map(Dn::ascii).map(|group| (GROUPS_KEY, group)));
     let all = all.chain(primary.iter().map(Dn::ascii).map(|group| (lost_groups::DENYING_KEY, group)));
     let claims = all.map(|(key, value)| (key.to_owned(), value)).collect();
-    Ok(PersonFacts { claims, is_gone: person.is_disabled, ..PersonFacts::default() })
+    Ok(PersonFacts {
+        claims,
+        display_name: person.display_name.clone(),
+        is_gone: person.is_disabled,
+        ..PersonFacts::default()
+    })
 }
 
 /// Returns the row of a person as it should be now. An entry that has taken over the login name is another person.

@@ -233,7 +233,9 @@ async fn start_session(
     let mut keys = claims.condition_keys(JWT);
     let is_passing = |key: &str| key.split_once(':').is_some_and(|(_, name)| PASSING_CLAIMS.contains(&name));
     let lasting = keys.iter().filter(|(key, _)| !is_passing(key)).cloned().collect();
-    let facts = PersonFacts { source: provider.source(), claims: lasting, policies, is_gone: false };
+    let display_name = text("name").unwrap_or_default().to_owned();
+    let facts =
+        PersonFacts { source: provider.source(), display_name, claims: lasting, policies, is_gone: false };
     if let Some(message) = refusal {
         // The access keys of a person who has lost all policies must lose them too.
         if service.user_of(&person).await?.is_some() {

@@ -24,6 +24,7 @@ use crate::iam::entity::Entity as _;
 use crate::iam::id;
 use crate::iam::load_caller::LoadedCaller;
 use crate::iam::login;
+use crate::iam::people::profile;
 use crate::iam::session;
 use crate::iam::session::SECONDS_MIN;
 use crate::iam::session::SessionPolicies;
@@ -37,6 +38,7 @@ use crate::store::records::EntityPolicies;
 use crate::store::records::ExternalUser;
 use crate::store::records::Tags;
 use crate::store::records::User;
+use crate::store::records::UserProfile;
 
 /// Beginning of the unique ids of all users.
 const ID_PREFIX: &str = "AIDA";
@@ -128,6 +130,8 @@ pub fn display_name(caller: &Caller) -> &str {
 pub(super) struct PersonFacts {
     /// The provider that has answered; empty for the directory.
     pub(super) source: String,
+    /// The name for people that a new user gets. It can be empty or unusable.
+    pub(super) display_name: String,
     /// Values of condition keys.
     pub(super) claims: Tags,
     /// Names of the policies in the token.
@@ -138,7 +142,7 @@ pub(super) struct PersonFacts {
 
 impl PersonFacts {
     pub(super) fn row(&self, user: &str, user_id: &str) -> ExternalUser {
-        let Self { source, claims, policies, is_gone } = self.clone();
+        let Self { source, claims, policies, is_gone, display_name: _ } = self.clone();
         ExternalUser { user: user.to_owned(), user_id: user_id.to_owned(), source, claims, policies, is_gone }
     }
 }
@@ -198,6 +202,13 @@ impl IamService {
                     let user = self.new_user(person, name);
                     if transaction.read::<User>(User::KEY(AccountId::MAIN, &user.name)).await?.is_some() {
                         return Err(Error::new(ErrorCode::SlowDown));
+                    }
+                    if let Ok(display_name @ Some(_)) = profile::display_name(&facts.display_name) {
+                        profile::put(
+                            transaction,
+                            &user.name,
+                            &UserProfile { display_name, ..UserProfile::default() },
+                        );
                     }
                     user
                 }
