@@ -148,7 +148,7 @@ async function disks(visitor) {
   const { page } = visitor;
   await visitor.go("volumes");
   await visitor.sees("Usable room");
-  await visitor.sees("Disk failures that it survives");
+  await visitor.sees("Volume failures that it survives");
   await page.getByRole("button", { name: "More for" }).first().click();
   await visitor.click("Role and kind");
   await page.getByLabel("Kind of disk").selectOption("ssd");

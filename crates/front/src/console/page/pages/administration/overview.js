@@ -1,8 +1,8 @@
 /** Health of the deployment at a glance. */
 import { html } from '../../vendor/preact.js';
-import { count, size } from '../../format.js';
+import { count, dateTime, duration, size } from '../../format.js';
 import { Page, useLoad } from '../../ui.js';
-import { admin, Bar, each, Refusal, useRefresh, words } from './api.js';
+import { admin, Bar, each, Facts, Refusal, useRefresh, words } from './api.js';
 import { UsageChart } from './chart.js';
 import { Totals, Traffic } from './figures.js';
 
@@ -25,15 +25,50 @@ function problems(status, targets) {
   ];
 }
 
+/** @param {string | number} text */
+const warning = text => html`<span class="badge warning">${text}</span>`;
+
+/** Returns the latest of some dates in ISO 8601, or a warning if there is none. @param {(string | null | undefined)[]} dates */
+function latest(dates) {
+  const date = dates.filter(Boolean).sort().at(-1);
+  return date ? dateTime(date) : warning(words('protectionNone'));
+}
+
+/** @param {any} site */
+function secondSite(site) {
+  if (!site || (site.role === 'primary' && !site.standby)) return words('protectionNone');
+  if (!site.complete || site.lag_seconds === null) return warning(words('protectionUnknown'));
+  return words('siteLag', { lag: duration(site.lag_seconds) });
+}
+
+/** The copies that outlast a loss, and the components that have not shown that they work. @param {{ status: any }} properties */
+function Protection({ status }) {
+  /** @type {{ protection?: any, recovery?: { backups: any[], site: any }, components?: any[] }} */
+  const { protection, recovery, components = [] } = status;
+  const unproven = components.filter(({ state }) => state === 'unknown').map(({ kind, name }) => name || kind);
+  const tolerance = protection?.tolerance;
+  return html`<section class="card">
+    <h2>${words('dataProtection')}</h2>
+    <${Facts} lines=${[
+      [words('mayFail'), protection && (tolerance > 0 ? count(tolerance) : warning(tolerance ?? words('protectionUnknown')))],
+      [words('newestBackup'), recovery && latest(recovery.backups.map(plan => plan.last?.time))],
+      [words('verifiedBackup'), recovery?.backups.length ? latest(recovery.backups.map(plan => plan.verified)) : null],
+      [words('secondSite'), recovery && secondSite(recovery.site)],
+      [words('notProven'), unproven.join(', ')],
+    ]} />
+  </section>`;
+}
+
 /** @param {{ status: any, targets: any[] }} properties */
 function Health({ status, targets }) {
   const { total, used } = room(status.protection?.pools ?? []);
   const failed = problems(status, targets);
-  return html`<section class="card">
+  return html`<section class="card wide">
       <h2>${status.healthy ? words('healthy') : words('unhealthy')}</h2>
       ${status.healthy ? html`<p class="muted">${words('healthyHint')}</p>` : html`<ul>${each(status.reasons, reason => html`<li>${reason}</li>`)}</ul>`}
       <small>Holdall ${status.version}</small>
     </section>
+    <${Protection} status=${status} />
     ${total > 0 && html`<section class="card">
       <h2>${words('usableRoom')}</h2>
       <${Bar} label=${words('roomUsed', { used: size(used), total: size(total) })} value=${used} max=${total} />
