@@ -7,6 +7,7 @@
     reason = "functions of a C library that is loaded at run time can only be called in unsafe code"
 )]
 
+use std::borrow::Cow;
 use std::ffi::CStr;
 use std::ffi::CString;
 use std::ffi::c_char;
@@ -71,7 +72,6 @@ functions! {
     rados_create_write_op() -> Handle;
     rados_release_write_op(Handle);
     rados_write_op_write_full(Handle, *const c_char, usize);
-    rados_write_op_append(Handle, *const c_char, usize);
     rados_write_op_remove(Handle);
     rados_aio_write_op_operate(Handle, Handle, Handle, *const c_char, *mut c_void, c_int) -> c_int;
     rados_create_read_op() -> Handle;
@@ -192,17 +192,14 @@ impl Pool {
         done: impl FnOnce(io::Result<()>) + Send + 'static,
     ) {
         let functions = &self.rados.functions;
-        self.change(name, done, |operation| {
-            let mut segments = body.iter().map(AsRef::as_ref);
-            // An operation without a write would succeed and change nothing.
-            let first = segments.next().unwrap_or_default();
-            // SAFETY: the operation exists, and each segment is valid during its call, which copies it.
-            unsafe {
-                (functions.rados_write_op_write_full)(operation, first.as_ptr().cast(), first.len());
-                for segment in segments {
-                    (functions.rados_write_op_append)(operation, segment.as_ptr().cast(), segment.len());
-                }
-            }
+        // An erasure-coded pool refuses to append to an object that does not end with a whole stripe.
+        let body = match body {
+            [only] => Cow::Borrowed(only.as_ref()),
+            segments => Cow::Owned(Vec::from_iter(segments.iter().map(AsRef::as_ref)).concat()),
+        };
+        // SAFETY: the operation exists, and the body is valid during the call, which copies it.
+        self.change(name, done, |operation| unsafe {
+            (functions.rados_write_op_write_full)(operation, body.as_ptr().cast(), body.len());
         });
     }
 

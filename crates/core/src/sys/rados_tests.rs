@@ -57,7 +57,6 @@ impl FakeCluster {
             rados_create_write_op: fake::create_operation,
             rados_release_write_op: fake::ignore,
             rados_write_op_write_full: fake::write_full,
-            rados_write_op_append: fake::append,
             rados_write_op_remove: fake::ignore,
             rados_aio_write_op_operate: fake::operate,
             rados_create_read_op: fake::create_read,
@@ -157,11 +156,6 @@ mod fake {
     pub(super) unsafe extern "C" fn write_full(operation: Handle, _: *const c_char, length: usize) {
         // SAFETY: `create_operation` has made it.
         unsafe { &mut *operation.cast::<Vec<String>>() }.push(format!("write {length}"));
-    }
-
-    pub(super) unsafe extern "C" fn append(operation: Handle, _: *const c_char, length: usize) {
-        // SAFETY: `create_operation` has made it.
-        unsafe { &mut *operation.cast::<Vec<String>>() }.push(format!("append {length}"));
     }
 
     pub(super) unsafe extern "C" fn operate(
@@ -282,7 +276,7 @@ fn each_write_replaces_the_object() {
     let pool = cluster.pool();
     wait(|done| pool.write("name", &["ab", "c"], done)).unwrap();
     wait(|done| pool.write::<&str>("name", &[], done)).unwrap();
-    assert_eq!(cluster.calls(), ["write 2", "append 1", "write 0"]);
+    assert_eq!(cluster.calls(), ["write 3", "write 0"]);
 }
 
 /// Connects to the pool that `HOLDALL_TEST_RADOS` names as `rados:/path/of/ceph.conf#pool`.
