@@ -386,6 +386,15 @@ def entry_point(home: pathlib.Path) -> None:
     equal([values[key] for key in keys], ["[::]:9000", "127.0.0.1:9001", "off", "/own"])
 
 
+@scenario("a command in the container finds the credentials that the server has generated")
+def generated_credentials(home: pathlib.Path) -> None:
+    environment = {name: value for name, value in image(home).items() if name not in ROOT}
+    command = "serve {data} --address 127.0.0.1:{port} --admin-address 127.0.0.1:{console} --console-address off"
+    with running(DOCKER / "entrypoint.sh", home, environment, command):
+        done = subprocess.run(["holdall", "user", "list"], cwd=home, env=environment, capture_output=True, timeout=START_LIMIT, check=False)
+        equal(done.returncode, 0, done.stderr.decode())
+
+
 @scenario("the entry point starts the commands of both images, and health checks find the server")
 def health_checks(home: pathlib.Path) -> None:
     if pathlib.Path("/data/holdall-volume.json").exists():

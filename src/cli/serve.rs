@@ -281,7 +281,7 @@ fn serve(
     waited.context("the server could not start")?;
     let started = if is_trial { server::start_trial(config) } else { server::start_serving(config) };
     let (running, startup_message) = started.context("the server could not start")?;
-    address_file::write(&settings.2, &running);
+    address_file::write(&settings.2, &running, startup_message.credentials_file());
     tracing::info!("{}", startup_message.copies());
     startup_message.warnings().iter().for_each(|line| tracing::warn!("{line}"));
     match is_temporary {

@@ -93,6 +93,14 @@ impl StartupBanner {
         banner
     }
 
+    /// Returns the file with the root credentials, if the server has generated them.
+    pub(crate) fn credentials_file(&self) -> Option<&Path> {
+        match &self.origin {
+            CredentialOrigin::Configured => None,
+            CredentialOrigin::Stored(file) | CredentialOrigin::Generated(file) => Some(file),
+        }
+    }
+
     /// Adds the form in which the store keeps new data, and its usable space.
     pub(super) fn with_layout(mut self, layout: DataLayout, store: &Store) -> Result<Self, Error> {
         let pools: Vec<PoolReport> = store.volumes().pools().into_iter().map(PoolReport::from).collect();

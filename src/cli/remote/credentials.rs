@@ -6,6 +6,7 @@ use anyhow::Context as _;
 use anyhow::bail;
 use zeroize::Zeroizing;
 
+use crate::cli::address_file;
 use crate::cli::settings::sources;
 use holdall_core::auth::Secret;
 use holdall_core::config;
@@ -17,8 +18,7 @@ type RootKeys = (String, Secret);
 /// File in which `holdall serve` without arguments stores generated credentials.
 const DEFAULT_FILE: &str = "./data/credentials.toml";
 
-/// Returns the root credentials: from the given file, from the environment, or from the file of a server that
-/// was started in this directory without arguments.
+/// Returns the root credentials: from the given file, from the environment, or those that the server has generated.
 pub(super) fn find(file: Option<&Path>) -> anyhow::Result<RootKeys> {
     if let Some(file) = file {
         return read(file)?.with_context(|| format!("there is no file {}", file.display()));
@@ -26,11 +26,19 @@ pub(super) fn find(file: Option<&Path>) -> anyhow::Result<RootKeys> {
     let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
     match (variable("HOLDALL_ACCESS_KEY"), variable("HOLDALL_SECRET_KEY")) {
         (Some(access_key), Some(secret_key)) => Ok((access_key, Secret::new(secret_key))),
-        (None, None) => of_minio().map_or_else(|| read(Path::new(DEFAULT_FILE)), |found| Ok(Some(found)))?.context(
+        (None, None) => of_minio().map_or_else(generated, |found| Ok(Some(found)))?.context(
             "there are no credentials: set HOLDALL_ACCESS_KEY and HOLDALL_SECRET_KEY to those of the root user, or pass \
              the file credentials.toml on the server's first volume with --credentials",
         ),
         _ => bail!("only one of HOLDALL_ACCESS_KEY and HOLDALL_SECRET_KEY is set; set both"),
+    }
+}
+
+/// Returns the credentials of a server that was started in this directory without arguments, or else of that in the address file.
+fn generated() -> anyhow::Result<Option<RootKeys>> {
+    match (read(Path::new(DEFAULT_FILE))?, address_file::credentials_file()) {
+        (None, Some(file)) => read(&file),
+        (found, _) => Ok(found),
     }
 }
 
