@@ -24,8 +24,8 @@ x-server: &server
     HOLDALL_ENGINES_PARTS: s3+http://parts@parts:9000/holdall
     HOLDALL_ENGINES_ACCESS_KEY: ${HOLDALL_ACCESS_KEY}
     HOLDALL_ENGINES_SECRET_KEY: ${HOLDALL_SECRET_KEY}
-    # The addresses of the load balancer in Docker's networks.
-    HOLDALL_TRUSTED_PROXIES: 172.16.0.0/12,192.168.0.0/16
+    # The addresses of the load balancer in the networks of Docker and Podman.
+    HOLDALL_TRUSTED_PROXIES: 172.16.0.0/12,192.168.0.0/16,10.89.0.0/16
   depends_on:
     database:
       condition: service_healthy
@@ -73,7 +73,7 @@ services:
         target: /etc/holdall-setup.toml
     volumes:
       - parts:/volumes/1
-      - state:/var/lib/holdall
+      - parts-state:/var/lib/holdall
 
 configs:
   setup:
@@ -85,8 +85,8 @@ configs:
     content: |
       global
           tune.bufsize 65536
-      resolvers docker
-          nameserver dns 127.0.0.11:53
+      resolvers containers
+          parse-resolv-conf
       defaults
           mode http
           timeout connect 2s
@@ -98,7 +98,7 @@ configs:
           option forwardfor
           option httpchk GET /health/ready
           balance leastconn
-          default-server check port 9001 inter 1s fall 2 rise 1 resolvers docker init-addr libc,none
+          default-server check port 9001 inter 1s fall 2 rise 1 resolvers containers init-addr libc,none
       listen s3
           bind :9000
           http-request disable-l7-retry unless { method GET HEAD }
@@ -117,4 +117,5 @@ configs:
 volumes:
   database:
   parts:
-  state:
+  # compose.yaml has the same project name, so the names of their volumes must differ.
+  parts-state:

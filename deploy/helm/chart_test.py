@@ -17,7 +17,9 @@ KUBERNETES = ["1.27", kubernetes_validate.latest_version()]
 
 SCALE_OUT = ["scaleOut.enabled=true", "existingSecret=secrets"]
 ONLY_S3 = 'config=[listen]\naddress = ":9100" # S3\nadmin_address = "127.0.0.1:9001"\n\n[console]\naddress = "off"'
+WEBDAV = 'config=[webdav]\naddress = ":9103"'
 MODES = {
+    "WebDAV": [WEBDAV, "service.webdav=true"],
     "one server": [],
     "three volumes": ["storage.volumes=3", "storage.className=local"],
     "many servers": SCALE_OUT,
@@ -82,6 +84,20 @@ class Chart(unittest.TestCase):
         rules = objects["NetworkPolicy", "holdall"]["spec"]["ingress"]
         ports = [([port["port"] for port in rule["ports"]], "from" in rule) for rule in rules]
         self.assertEqual(ports, [(["s3", "console"], False), (["admin"], True)])
+
+    def test_a_second_pod_with_volumes_gets_no_requests(self):
+        for values, pod in [([], "holdall-0"), (SCALE_OUT, None)]:
+            for service in ["holdall", "holdall-admin"]:
+                self.assertEqual(render(*values)["Service", service]["spec"]["selector"].get("statefulset.kubernetes.io/pod-name"), pod)
+
+    def test_webdav_is_published_on_request(self):
+        for values, expected in [([WEBDAV], ["s3", "console"]), (MODES["WebDAV"], ["s3", "console", "webdav"])]:
+            objects = render(*values)
+            container = objects["StatefulSet", "holdall"]["spec"]["template"]["spec"]["containers"][0]
+            self.assertIn({"name": "webdav", "containerPort": 9103}, container["ports"])
+            self.assertEqual([port["targetPort"] for port in objects["Service", "holdall"]["spec"]["ports"]], expected)
+            self.assertEqual([port["port"] for port in objects["NetworkPolicy", "holdall"]["spec"]["ingress"][0]["ports"]], expected)
+        self.assertIn("needs the listener", helm("service.webdav=true").stderr)
 
     def test_ports_and_probes_follow_the_settings(self):
         objects = render(ONLY_S3, "tls.secret=tls")

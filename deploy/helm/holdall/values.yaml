@@ -52,6 +52,8 @@ service:
   port: 9000
   # The Service also has the console, on port 9002.
   console: true
+  # The listener of `webdav.address` in `config`, on port 9003.
+  webdav: false
   annotations: {}
 
 ingress:

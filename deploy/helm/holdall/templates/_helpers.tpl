@@ -7,6 +7,14 @@ app.kubernetes.io/name: holdall
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
+{{- /* The pods that get requests. A second pod of the StatefulSet would have empty volumes, and so be another deployment. */}}
+{{- define "holdall.servingPods" -}}
+{{ include "holdall.selector" . }}
+{{- if not .Values.scaleOut.enabled }}
+statefulset.kubernetes.io/pod-name: {{ include "holdall.name" . }}-0
+{{- end }}
+{{- end }}
+
 {{- define "holdall.labels" -}}
 {{ include "holdall.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
@@ -39,6 +47,9 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- define "holdall.s3Port" }}{{ include "holdall.port" (list . "listen" "address" 9000) }}{{ end }}
 {{- define "holdall.adminPort" }}{{ include "holdall.port" (list . "listen" "admin_address" 9001) }}{{ end }}
 {{- define "holdall.consolePort" }}{{ include "holdall.port" (list . "console" "address" 9002) }}{{ end }}
+{{- define "holdall.webdavPort" }}
+{{- if include "holdall.setting" (list . "webdav" "address") }}{{ include "holdall.port" (list . "webdav" "address" 0) }}{{ end }}
+{{- end }}
 
 {{- /* A probe. It asks the S3 listener if the kubelet cannot use the admin listener. Arguments: root, and live or ready. */}}
 {{- define "holdall.probe" -}}

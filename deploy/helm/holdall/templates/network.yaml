@@ -1,6 +1,10 @@
 {{- $name := include "holdall.name" . }}
 {{- $console := include "holdall.consolePort" . }}
 {{- $admin := include "holdall.adminPort" . }}
+{{- $webdav := .Values.service.webdav }}
+{{- if and $webdav (not (include "holdall.webdavPort" .)) }}
+{{- fail "service.webdav needs the listener: set webdav.address in config, for example to :9003" }}
+{{- end }}
 {{- $publishesConsole := and $console (ne (toString .Values.service.console) "false") }}
 {{- if and .Values.ingress.enabled .Values.ingress.consoleHosts (not $publishesConsole) }}
 {{- fail "ingress.consoleHosts needs the console: remove it, or see service.console and console.address in config" }}
@@ -18,7 +22,7 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
-  selector: {{- include "holdall.selector" . | nindent 4 }}
+  selector: {{- include "holdall.servingPods" . | nindent 4 }}
   # A single server that cannot write may still answer reads.
   publishNotReadyAddresses: {{ not .Values.scaleOut.enabled }}
   ports:
@@ -29,6 +33,11 @@ spec:
     - name: console
       port: 9002
       targetPort: console
+    {{- end }}
+    {{- if $webdav }}
+    - name: webdav
+      port: 9003
+      targetPort: webdav
     {{- end }}
 ---
 # Never give this Service an address outside the cluster.
@@ -41,7 +50,7 @@ metadata:
     app.kubernetes.io/component: admin
 spec:
   clusterIP: None
-  selector: {{- include "holdall.selector" . | nindent 4 }}
+  selector: {{- include "holdall.servingPods" . | nindent 4 }}
   # Metrics must be readable while a server is not ready.
   publishNotReadyAddresses: true
   {{- if $admin }}
@@ -66,6 +75,9 @@ spec:
         - port: s3
         {{- if $console }}
         - port: console
+        {{- end }}
+        {{- if $webdav }}
+        - port: webdav
         {{- end }}
     {{- with and $admin .Values.networkPolicy.adminFrom }}
     - from: {{- toYaml . | nindent 8 }}

@@ -3,13 +3,13 @@
 {{- if and $scaleOut (not .Values.existingSecret) }}
 {{- fail "scaleOut needs existingSecret: all servers share the root credentials, the master key and the password of the database" }}
 {{- end }}
-{{- $ports := dict "s3" (include "holdall.s3Port" .) "admin" (include "holdall.adminPort" .) "console" (include "holdall.consolePort" .) }}
+{{- $ports := dict "s3" (include "holdall.s3Port" .) "admin" (include "holdall.adminPort" .) "console" (include "holdall.consolePort" .) "webdav" (include "holdall.webdavPort" .) }}
 {{- if not $ports.s3 }}
 {{- fail "config: no client can reach listen.address on a loopback address; remove it, or write a port alone, such as :9000" }}
 {{- end }}
 {{- $used := values $ports | compact }}
 {{- if ne (len $used) (len (uniq $used)) }}
-{{- fail "config: two listeners have the same port; set listen.address, listen.admin_address and console.address" }}
+{{- fail "config: two listeners have the same port; set listen.address, listen.admin_address, console.address and webdav.address" }}
 {{- end }}
 {{- $volumes := include "holdall.setting" (list . "storage" "volumes") }}
 {{- if and $volumes (not $scaleOut) (not (contains (printf "[/volumes/{1...%d}]" (int .Values.storage.volumes)) $volumes)) }}
@@ -64,8 +64,11 @@ spec:
           envFrom:
             - secretRef:
                 name: {{ .Values.existingSecret | default $name }}
-          {{- if .Values.tls.secret }}
           env:
+            # Commands in the pod need the settings of the server.
+            - name: HOLDALL_CONFIG
+              value: /etc/holdall/holdall.toml
+          {{- if .Values.tls.secret }}
             - name: HOLDALL_TLS_CERTIFICATE
               value: /tls/tls.crt
             - name: HOLDALL_TLS_KEY
@@ -76,7 +79,7 @@ spec:
             {{- end }}
           {{- end }}
           ports:
-            {{- range $listener := list "s3" "admin" "console" }}
+            {{- range $listener := list "s3" "admin" "console" "webdav" }}
             {{- with get $ports $listener }}
             - name: {{ $listener }}
               containerPort: {{ . }}
