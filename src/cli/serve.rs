@@ -109,6 +109,10 @@ pub(super) struct ServeArgs {
     /// Address and port of the console, or off [default: 127.0.0.1:9002] [env: HOLDALL_CONSOLE_ADDRESS]
     #[arg(long, value_name = "IP:PORT")]
     console_address: Option<String>,
+    /// Address of the whole site: under its host name, the S3 listener also serves the console, share links and WebDAV
+    /// [default: none] [env: HOLDALL_PUBLIC_URL]
+    #[arg(long, value_name = "URL")]
+    public_url: Option<String>,
     /// PEM file with certificate and chain, for TLS on all listeners; can be repeated for several names
     /// [default: none: plain HTTP] [env: HOLDALL_TLS_CERTIFICATE]
     #[arg(long, value_name = "FILE", value_delimiter = ',')]
@@ -186,6 +190,7 @@ impl ServeArgs {
             ("listen.address", one(&self.address)),
             ("listen.admin_address", one(&self.admin_address)),
             ("console.address", one(&self.console_address)),
+            ("listen.public_url", one(&self.public_url)),
             ("tls.directory", one(&self.certs_dir)),
             ("tls.certificate", self.tls_certificate.clone()),
             ("tls.key", self.tls_key.clone()),

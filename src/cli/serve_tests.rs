@@ -39,6 +39,7 @@ fn every_option_sets_its_setting() {
         "--admin-address=127.0.0.1:2",
         "--tls-certificate=/a.pem,/b.pem",
         "--console-address=:3",
+        "--public-url=https://files.test",
         "--certs-dir=/nonexistent",
         "--minio-defaults",
         "--tls-key=/a.key",

@@ -45,6 +45,7 @@ pub struct StartupBanner {
     websites: Option<SocketAddr>,
     console: Option<SocketAddr>,
     pub(super) webdav: Option<SocketAddr>,
+    public_url: Option<String>,
     /// Schemes of the S3 and the admin listener.
     schemes: (&'static str, &'static str),
     access_key: String,
@@ -77,6 +78,7 @@ impl StartupBanner {
             websites,
             console,
             webdav: None,
+            public_url: config.site.public_url.as_ref().map(|url| url.text.clone()),
             schemes: schemes(config),
             access_key: root.access_key.clone(),
             secret_key: None,
@@ -202,12 +204,15 @@ impl StartupBanner {
             (CredentialOrigin::Configured, None) => "\"$HOLDALL_SECRET_KEY\"".to_owned(),
         };
         format!(
-            "AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={secret} AWS_DEFAULT_REGION={} aws --endpoint-url {}://{} s3 \
+            "AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={secret} AWS_DEFAULT_REGION={} aws --endpoint-url {} s3 \
              mb s3://first-bucket",
             shell_quote(Path::new(&self.access_key)),
             self.region,
-            self.schemes.0,
-            reachable(self.address)
+            self.public_url.clone().unwrap_or_else(|| format!(
+                "{}://{}",
+                self.schemes.0,
+                reachable(self.address)
+            ))
         )
     }
 
@@ -285,6 +290,9 @@ impl StartupBanner {
         }
         if let Some(address) = self.console {
             writeln!(f, "  {:<12} {scheme}://{}  (open it in a browser)", "console", reachable(address))?;
+        }
+        if let Some(url) = &self.public_url {
+            writeln!(f, "  {:<12} {url}  (must lead to {})", "site", self.address)?;
         }
         self.write_credentials(f)?;
         writeln!(f, "\nCreate a bucket:\n\n  {}\n", self.connect())

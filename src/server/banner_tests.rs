@@ -22,6 +22,7 @@ fn banner(origin: CredentialOrigin, secret_key: Option<&str>) -> StartupBanner {
         websites: None,
         console: None,
         webdav: None,
+        public_url: None,
         schemes: ("http", "http"),
         access_key: "ROOT".to_owned(),
         secret_key: secret_key.map(str::to_owned),

@@ -44,6 +44,7 @@ fn shared_settings(config: &Config, root: &RootCredentials, store: &Store) -> BT
         ("storage.engines.reclaim_delay", show_duration(config.storage.engines.reclaim_delay)),
         (DATABASES, list(store.engines().databases().map(Databases::configured).unwrap_or_default())),
         ("storage.trash", store.trash().default_keep().map_or_else(|| "off".to_owned(), show_duration)),
+        ("listen.public_url", optional(config.site.public_url.as_ref().map(|url| &url.text))),
         ("s3.region", s3.region.clone()),
         ("s3.any_region", s3.any_region.to_string()),
         ("s3.domains", list(s3.domains.clone())),
@@ -62,10 +63,12 @@ fn shared_settings(config: &Config, root: &RootCredentials, store: &Store) -> BT
         ("jobs.lifecycle_day", show_duration(config.jobs.lifecycle_day)),
     ];
     let of_console = [
+        ("console.external_homes", config.site.external_homes.to_string()),
         ("console.registration", console.registration.to_string()),
         ("console.home_quota", optional(console.home_quota.map(|bytes| bytes.to_string()).as_ref())),
     ];
-    let of_console = of_console.into_iter().filter(|_| console.address.is_some());
+    let of_console =
+        of_console.into_iter().filter(|_| console.address.is_some() || config.site.public_url.is_some());
     settings.into_iter().chain(of_console).map(|(key, value)| (key.to_owned(), value)).collect()
 }
 
@@ -94,7 +97,7 @@ pub(super) fn announce(
         failed_jobs: BTreeMap::new(),
         failed_writes: BTreeMap::new(),
         settings: shared_settings(config, root, store),
-        has_webdav: config.webdav.address.is_some(),
+        has_webdav: config.webdav.address.is_some() || config.public_webdav().is_some(),
     };
     let mut job = HeartbeatJob::new(Arc::clone(store), description);
     runtime()?.block_on(async {

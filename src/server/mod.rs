@@ -50,7 +50,6 @@ mod volumes;
 pub(crate) mod waiting;
 
 use std::net::SocketAddr;
-use std::net::TcpListener;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering;
@@ -77,9 +76,7 @@ use holdall_core::sys::entropy::SystemEntropy;
 use holdall_core::sys::machine;
 use holdall_core::sys::metrics::Metrics;
 use holdall_core::sys::timer;
-use holdall_core::tls::Acceptor;
 use holdall_core::tls::ListenerTls;
-use holdall_front::api;
 use holdall_front::api::admin;
 use holdall_front::api::admin::Admin;
 use holdall_front::api::admin::AdminAuthenticator;
@@ -144,9 +141,8 @@ pub struct RunningServer {
     pub webdav_address: Option<SocketAddr>,
     /// Settings that can change while the server runs.
     pub live_settings: LiveSettings,
-    http: http::server::Server,
-    /// The listeners for people, with their names.
-    pages: Vec<(&'static str, http::server::Server)>,
+    /// All listeners but the admin listener, with their names.
+    public: Vec<(&'static str, http::server::Server)>,
     admin: Admin,
     jobs: JobRunner,
     /// Writes the remaining access logs after the last request.
@@ -177,9 +173,9 @@ pub(crate) fn start_trial(config: &Config) -> Result<(RunningServer, StartupBann
     }
     // A trial can run beside the real server. It is only for the operator, so it sends no mail and offers no sign-in or sync.
     let config = Config {
-        site: Default::default(),
+        site: config.site.only_public_url(),
         sign_in: Default::default(),
-        webdav: Default::default(),
+        webdav: config::WebDavSettings { is_off: true, ..Default::default() },
         ..config.clone()
     };
     start_with(&config, EngineAccess::ReadOnly)
@@ -235,13 +231,12 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
     let pipeline = pipeline.allowing_origins(config.cors_origins.clone());
     let pipeline = Arc::new(pipeline.tracing(traces.as_ref().map(|traces| traces.tracer("holdall"))));
     open_files::check_room_for_listeners(config, addresses, pages.webdav_address.is_some())?;
-    let http = start_http(config, &pipeline, &machine, (s3_listener, tls.clone()))?;
     let access_logs = jobs::access_logs(&live_settings, &service, &store, &machine);
     let (registry, connect) = (jobs.registry(), migration::connect);
     let backend = Arc::new(ServerControl::new(&store, &service, registry, targets, replication, connect));
     let state = admin_state(&store, &is_stopping, authenticator, backend).with_left_out(left_out);
     let state = health.watch(state.with_pipeline(&pipeline));
-    let pages = pages.start(config, (&pipeline, state.clone()), &machine, tls.as_ref())?;
+    let public = pages.start(config, s3_listener, (&pipeline, state.clone()), &machine, tls.as_ref())?;
     let admin = admin::start(admin_listener, tls.filter(|_| config.tls.admin), state);
     let admin = admin.map_err(|error| Error::Listener { which: "admin", address: admin_address, error })?;
     let running = RunningServer {
@@ -251,8 +246,7 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
         console_address,
         webdav_address: banner.webdav,
         live_settings,
-        http,
-        pages,
+        public,
         admin,
         jobs,
         access_logs,
@@ -282,7 +276,7 @@ impl RunningServer {
     pub async fn stop(self) {
         self.is_stopping.store(true, Ordering::Release);
         self.store.end_listening();
-        let servers = [("S3", self.http)].into_iter().chain(self.pages);
+        let servers = self.public.into_iter();
         for (which, stopped) in
             join_all(servers.map(async |(which, server)| (which, server.stop().await))).await
         {
@@ -461,22 +455,6 @@ fn pipeline(
     Pipeline::new(service, verifier, &config.s3.domains, metrics, entropy, rate_limiter)
         .with_replication_progress(Arc::<ServerTargets>::clone(&remote_targets))
         .with_remote_targets(remote_targets)
-}
-
-fn start_http(
-    config: &Config,
-    pipeline: &Arc<Pipeline>,
-    machine: &Machine,
-    (socket, tls): (TcpListener, Option<Arc<ListenerTls>>),
-) -> Result<http::server::Server, Error> {
-    let (limits, metrics) =
-        (http::limits::Limits::new(&config.listen, &config.limits), Arc::clone(&machine.metrics));
-    let acceptor = Acceptor::public(tls, limits.header_timeout);
-    let started = api::s3::start(
-        Arc::clone(pipeline),
-        http::server::BoundListener { socket, acceptor, limits, metrics },
-    );
-    started.map_err(|error| Error::Listener { which: "S3", address: config.listen.address, error })
 }
 
 /// Creates the authenticator of the admin API, which accepts the root credentials.

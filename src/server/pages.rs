@@ -1,4 +1,4 @@
-//! Starts the listeners for people: websites, the console and WebDAV.
+//! Starts the public listeners: S3, websites, the console and WebDAV.
 
 use std::net::SocketAddr;
 use std::net::TcpListener;
@@ -18,6 +18,7 @@ use holdall_front::console;
 use holdall_front::console::AdminApi;
 use holdall_front::console::Console;
 use holdall_front::console::PublicSite;
+use holdall_front::console::SingleListener;
 use holdall_front::http;
 use holdall_front::http::server::BoundListener;
 use holdall_front::http::server::Server;
@@ -43,11 +44,13 @@ impl PageListeners {
     ) -> Result<Self, Error> {
         let mut site =
             config.site.checked().map_err(str::to_owned).and_then(PublicSite::load).map_err(Error::Other)?;
-        let (own, console_url) = (config.webdav.url.clone(), config.site.url.clone());
+        let public = config.public_webdav().map(|url| url.text.clone());
+        let (own, console_url) = (config.webdav.url.clone().or(public), config.site.console_url());
         let address = |listener: &Option<TcpListener>| listener.as_ref().map(local_address).transpose();
         let (webdav_address, console_port) =
             (address(&webdav)?, address(&console)?.map(|address| address.port()));
-        site.webdav = webdav_address.map(|address| (own.clone(), address.port()));
+        let served_at = webdav_address.or(config.public_webdav().map(|_| config.listen.address));
+        site.webdav = served_at.map(|address| (own.clone(), address.port()));
         let addresses = PublicAddresses { own, console: console_url, console_port };
         let (fingerprint, cors_origins) =
             (config.webdav.fingerprint.clone(), config.webdav.cors_origins.clone());
@@ -58,6 +61,7 @@ impl PageListeners {
     pub(super) fn start(
         self,
         config: &Config,
+        s3: TcpListener,
         (pipeline, admin): (&Arc<Pipeline>, Arc<dyn AdminApi>),
         machine: &Machine,
         tls: Option<&Arc<ListenerTls>>,
@@ -90,6 +94,14 @@ impl PageListeners {
             cors_origins: self.cors_origins,
         });
         start("WebDAV", self.webdav, &|listener| api::webdav::start(Arc::clone(&webdav), listener))?;
+        start("S3", Some(s3), &|listener| match &config.site.public_url {
+            Some(url) => {
+                let webdav = config.public_webdav().map(|_| Arc::clone(&webdav));
+                SingleListener { host: url.host.clone(), console: Arc::clone(&console), webdav }
+                    .start(listener)
+            }
+            None => api::s3::start(Arc::clone(pipeline), listener),
+        })?;
         Ok(started)
     }
 }

@@ -3,6 +3,7 @@
 
 use std::io::Read as _;
 use std::io::Write as _;
+use std::net::TcpListener;
 use std::net::TcpStream;
 use std::path::Path;
 use std::path::PathBuf;

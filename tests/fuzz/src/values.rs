@@ -1,4 +1,4 @@
-//! Values of headers and paths. Input: the size of an object, a space, and the value.
+//! Values of headers and paths, and the public URL. Input: the size of an object, a space, and the value.
 
 use std::str::from_utf8;
 
@@ -8,7 +8,10 @@ use holdall::s3::name::KEY_BYTES_MAX;
 use holdall::s3::name::ObjectKey;
 use holdall::s3::range;
 use holdall::s3::range::ResolvedRange;
+use holdall_core::config;
 use holdall_core::s3::encoded_word;
+use holdall_core::s3::host::name_of_host;
+use holdall_core::sys::machine::Machine;
 
 /// Runs the target.
 pub fn run(input: &[u8]) -> bool {
@@ -29,9 +32,25 @@ pub fn run(input: &[u8]) -> bool {
     }
     let word = encoded_word::encode(text);
     assert!(word.is_ascii() && (word == text || encoded_word::decode(&word).as_deref() == Some(text)));
-    matches!(resolved, ResolvedRange::Part(_))
+    is_public_url(text)
+        || matches!(resolved, ResolvedRange::Part(_))
         || encoded_word::decode(text).is_some()
         || bucket.is_ok()
         || range::parse_exact(text).is_some()
         || date::parse_amz(text).or(date::parse_http(text)).or(date::parse_iso(text)).is_some()
+}
+
+/// Returns whether the settings accept a public URL. Requests for it must then have its host.
+fn is_public_url(text: &str) -> bool {
+    if !text.contains("://") {
+        return false;
+    }
+    let flags = vec![("listen.public_url", vec![text.to_owned()])];
+    let loaded = config::load(
+        &config::Sources { file: None, environment: Vec::new(), flags },
+        &Machine { cores: 1, memory_bytes: 1 << 30 },
+    );
+    let Some(url) = loaded.ok().and_then(|loaded| loaded.config.site.public_url) else { return false };
+    assert_eq!(url.text.split('/').nth(2).map(name_of_host), Some(url.host), "{text:?}");
+    true
 }

@@ -42,6 +42,7 @@ mod openid;
 mod origin;
 mod outgoing;
 mod paths;
+mod public_url;
 mod rate;
 mod recovery;
 pub mod released;

@@ -6,10 +6,21 @@ use std::path::PathBuf;
 use zeroize::Zeroizing;
 
 use super::given::Given;
+use super::public_url::PublicUrl;
 use super::setting::PLAIN;
 use super::setting::Setting;
 
-pub(super) const SITE: [Setting; 9] = [
+pub(super) const SITE: [Setting; 10] = [
+    Setting {
+        key: "listen.public_url",
+        variable: "HOLDALL_PUBLIC_URL",
+        flag: Some("--public-url"),
+        meaning: "Address of the whole site: under its host name, the S3 listener also serves the console, share links and WebDAV",
+        default: "none",
+        allowed: "a URL without a path, such as https://files.example.com",
+        apply: |config, given| PublicUrl::parse(given).map(|url| config.site.public_url = Some(url)),
+        ..PLAIN
+    },
     Setting {
         key: "console.name",
         variable: "HOLDALL_SITE_NAME",
@@ -152,9 +163,9 @@ pub struct GivenSite {
     name: Option<String>,
     logo: Option<PathBuf>,
     needs_approval: bool,
-    external_homes: bool,
-    /// Address at which people reach the console, with a slash at its end.
-    pub url: Option<String>,
+    pub external_homes: bool,
+    url: Option<String>,
+    pub public_url: Option<PublicUrl>,
     mail_server: Option<(MailSecurity, String, u16)>,
     mail_from: Option<String>,
     mail_user: Option<String>,
@@ -169,6 +180,16 @@ impl fmt::Debug for GivenSite {
 }
 
 impl GivenSite {
+    /// Returns the address at which people reach the console, with a slash at its end.
+    pub fn console_url(&self) -> Option<String> {
+        self.url.clone().or_else(|| Some(self.public_url.as_ref()?.text.clone()))
+    }
+
+    /// Returns the defaults with the public URL. Browsers have sessions in its origin, so objects must never run there.
+    pub fn only_public_url(&self) -> Self {
+        Self { public_url: self.public_url.clone(), ..Self::default() }
+    }
+
     /// Returns the settings of the site, or the message for a contradiction.
     pub fn checked(&self) -> Result<SiteSettings, &'static str> {
         let Self {
@@ -176,11 +197,11 @@ impl GivenSite {
             logo,
             needs_approval,
             external_homes,
-            url,
             mail_server,
             mail_from,
             mail_user,
             mail_password,
+            ..
         } = self.clone();
         let login = match (mail_user, mail_password) {
             (Some(user), Some(password)) => Some((user, password)),
@@ -190,7 +211,8 @@ impl GivenSite {
         let mail = match (mail_server, mail_from) {
             (None, None) if login.is_none() => None,
             (Some((security, host, port)), Some(from)) => {
-                let console_url = url.ok_or("mail.server needs console.url, for the links in mail")?;
+                let console_url =
+                    self.console_url().ok_or("mail.server needs console.url, for the links in mail")?;
                 Some(MailSettings { security, host, port, from, login, console_url })
             }
             _ => return Err("mail needs both mail.server and mail.from"),

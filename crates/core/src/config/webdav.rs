@@ -13,6 +13,8 @@ use super::wire::cors_origins;
 pub struct WebDavSettings {
     /// Address of the listener, if there is one.
     pub address: Option<SocketAddr>,
+    /// `true` if the operator has set the address to `off`, which also takes WebDAV from the public URL.
+    pub is_off: bool,
     /// Address at which people reach it.
     pub url: Option<String>,
     /// Text that tells sync clients that the data was rolled back; empty without the setting.
@@ -25,10 +27,13 @@ pub(super) const WEBDAV: [Setting; 4] = [
     Setting {
         key: "webdav.address",
         variable: "HOLDALL_WEBDAV_ADDRESS",
-        meaning: "Address and port of the listener for WebDAV and sync clients",
+        meaning: "Address and port of the listener for WebDAV and sync clients; an explicit off also turns WebDAV off at listen.public_url",
         default: "off",
         allowed: "an IP address with a port, such as 0.0.0.0:9003, or off",
-        apply: |config, given| address(given).map(|address| config.webdav.address = address),
+        apply: |config, given| {
+            address(given)
+                .map(|address| (config.webdav.address, config.webdav.is_off) = (address, address.is_none()))
+        },
         ..PLAIN
     },
     Setting {

@@ -27,6 +27,7 @@ mod people;
 mod sessions;
 mod share_download;
 mod share_links;
+mod single_listener;
 mod site;
 mod thumbnails;
 mod users;
@@ -60,6 +61,7 @@ use crate::s3::error::Error;
 pub use administration::AdminApi;
 pub use administration::AdminReply;
 pub use administration::AdminRequest;
+pub use single_listener::SingleListener;
 pub use site::PublicSite;
 
 /// Security policy of everything that is not a file of the page.

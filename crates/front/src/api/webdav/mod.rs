@@ -9,7 +9,7 @@
 //!
 //! Invariants:
 //! - No byte of a body is read before the sender is authenticated.
-//! - A browser runs nothing that it gets from this listener, and the console has another origin.
+//! - A browser runs nothing that it gets from here, so the console can have the same origin.
 //!
 //! `server` starts the listener. This module reaches files only through `ops::files::drive`.
 
