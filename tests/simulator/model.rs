@@ -107,6 +107,8 @@ pub struct Credential {
     /// The token of a session, and the id of its key.
     pub session: Option<(String, String)>,
     pub validity: Validity,
+    /// `true` if its user was revoked after it was issued.
+    pub is_leaked: bool,
 }
 
 #[derive(Debug, Clone)]

@@ -36,6 +36,7 @@ fn credential(user: &'static str, reply: &Reply, parent: Option<String>) -> Cred
         secret,
         session: elements(reply, "SessionToken").pop().zip(parent),
         validity: Validity::Active,
+        is_leaked: false,
     }
 }
 
@@ -94,9 +95,30 @@ impl World<'_> {
                     .for_each(|bucket| bucket.members.retain(|member, _| *member != user));
                 self.create_user(user)?;
             }
+            (UserChange::Revoke, _) => {
+                self.command(0, "DELETE", &format!("users/{user}?only_access=true"), &Value::Null)?;
+                self.model.end_credentials(|other| other.user == user);
+                self.model.credentials.iter_mut().for_each(|other| other.is_leaked |= other.user == user);
+                self.change_user(user, UserChange::CreateKey)?;
+            }
+            (UserChange::ApplyLeakedKeys, _) => return self.apply_leaked_keys(user),
             _ => return Ok(false),
         }
         Ok(true)
+    }
+
+    /// Leaves the model as it is, because none of these keys may work again.
+    fn apply_leaked_keys(&self, user: &str) -> Played {
+        let leaked = self
+            .model
+            .credentials
+            .iter()
+            .filter(|key| key.user == user && key.is_leaked && key.session.is_none());
+        let keys = Vec::from_iter(
+            leaked.map(|key| json!({ "user": user, "access_key": key.id, "secret_key": key.secret })),
+        );
+        self.command(0, "POST", "setup", &json!({ "key": keys }))?;
+        Ok(!keys.is_empty())
     }
 
     fn toggle_key(&mut self, key: &Credential) -> Result<(), String> {

@@ -149,6 +149,8 @@ impl Generator {
             grant,
             grant,
             U::Replace,
+            U::Revoke,
+            U::ApplyLeakedKeys,
         ])
     }
 

@@ -89,8 +89,13 @@ fn requests() -> Vec<Step> {
                 .map(|grant| Step::ChangeUser("ann", UserChange::Toggle(grant))),
         );
     }
-    let changes =
-        [UserChange::StartSession, UserChange::ToggleKey, UserChange::DeleteKey, UserChange::Replace];
+    let changes = [
+        UserChange::StartSession,
+        UserChange::ToggleKey,
+        UserChange::DeleteKey,
+        UserChange::Replace,
+        UserChange::Revoke,
+    ];
     steps.extend(changes.map(|change| Step::ChangeUser("bob", change)));
     steps.extend([
         Step::DeleteVersion(1),
@@ -106,7 +111,7 @@ fn requests() -> Vec<Step> {
     steps
 }
 
-const COMMANDS: [Step; 21] = [
+const COMMANDS: [Step; 22] = [
     Step::Tune(0, true),
     Step::Chores(60),
     Step::AddStandby,
@@ -116,6 +121,7 @@ const COMMANDS: [Step; 21] = [
     Step::DamageFile { site: 0, file: 0 },
     Step::Kill { site: 0, during: (1, "tmp/d", PIECE) },
     Step::FailOver,
+    Step::ChangeUser("bob", UserChange::ApplyLeakedKeys),
     Step::LoseVolume { site: 0 },
     Step::CompareReplica(1),
     Step::Chores(usize::MAX),

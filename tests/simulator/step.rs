@@ -62,6 +62,10 @@ pub enum UserChange {
     Toggle(Grant),
     /// Deletes the user, and creates another one with its name.
     Replace,
+    /// `holdall user revoke`, and a new key.
+    Revoke,
+    /// Applies setup files with the keys that the user had before its last revocation.
+    ApplyLeakedKeys,
 }
 
 /// A step. The first number is the slot of a bucket in the model, unless it is called `site`.
