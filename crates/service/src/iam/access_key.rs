@@ -2,6 +2,7 @@
 //! own (<https://docs.aws.amazon.com/IAM/latest/UserGuide/id_credentials_access-keys.html>).
 
 use super::Error;
+use super::compromise;
 use super::context::IamContext;
 use super::derived_key;
 use super::document;
@@ -382,9 +383,23 @@ async fn authorize_change(
 
 /// DeleteAccessKey.
 pub async fn delete(call: &IamContext<'_>, owner: &TargetUser, id: &str) -> Result<(), Error> {
+    // `holdall user revoke` does not apply to the operator, who ends a leak by deleting keys.
+    delete_with(call, owner, id, *owner == TargetUser::Root && call.account == AccountId::MAIN).await
+}
+
+/// Deletes a key. If it `may_have_leaked`, no setup file brings its secret back.
+pub(crate) async fn delete_with(
+    call: &IamContext<'_>,
+    owner: &TargetUser,
+    id: &str,
+    may_have_leaked: bool,
+) -> Result<(), Error> {
     call.change(async |transaction| {
         owner.find(transaction).await?;
-        read(transaction, owner, id).await?;
+        let key = read(transaction, owner, id).await?;
+        if may_have_leaked {
+            compromise::record_key(transaction, id, &key);
+        }
         transaction.does("iam:DeleteAccessKey")?;
         derived_key::keep_successors(transaction, owner, id).await?;
         remove(transaction, owner.row_name(), id);

@@ -53,9 +53,8 @@ pub(super) async fn record(
     let compromise = Compromise(service.clock.now().max(Timestamp::from_millis(after_last)));
     transaction.put_row(row, &compromise);
     for id in key_ids {
-        let key = transaction.read::<AccessKey>(identity_keys::access_key(id)).await?;
-        if let Some(secret) = key.and_then(|key| service.decrypt_secret(id, &key.secret).ok()) {
-            transaction.put_row(FileSecret::Key { id, secret: &secret }.row(service), &compromise);
+        if let Some(key) = transaction.read(identity_keys::access_key(id)).await? {
+            record_key(transaction, id, &key);
         }
     }
     let sealed = login.password.iter().flat_map(|password| password.previous.iter().chain([&password.hash]));
@@ -64,6 +63,15 @@ pub(super) async fn record(
             .put_row(FileSecret::PasswordHash(&String::from_utf8_lossy(&hash)).row(service), &compromise);
     }
     Ok(())
+}
+
+/// Records that an intruder may know the secret of a key.
+pub(super) fn record_key(transaction: &mut IamTransaction<'_>, id: &str, key: &AccessKey) {
+    let service = transaction.call.service;
+    if let Ok(secret) = service.decrypt_secret(id, &key.secret) {
+        transaction
+            .put_row(FileSecret::Key { id, secret: &secret }.row(service), &Compromise(service.clock.now()));
+    }
 }
 
 impl IamService {

@@ -7,6 +7,7 @@ use super::Server;
 use super::actors::PASSWORD;
 use super::actors::signed_in;
 use super::sharing::caller;
+use super::sharing::field;
 use crate::iam::IamContext;
 use crate::iam::Name;
 use crate::iam::account;
@@ -128,4 +129,16 @@ async fn a_revoked_key_comes_back_only_with_a_new_secret_or_a_new_user() {
     assert!(!works_after("second-secret").await && server.reads(&replaced).await, "a replaced secret");
     server.remove_person("ann").await;
     assert!(works_after("second-secret").await, "the file restores a deleted user as a whole");
+}
+
+#[actix_rt::test]
+async fn an_export_does_not_bring_back_a_deleted_key_of_the_root_user() {
+    let server = Server::with_file().await;
+    let created = server.call("iam", "Action=CreateAccessKey").await;
+    let (id, secret) = (field(&created, "AccessKeyId"), field(&created, "SecretAccessKey"));
+    let (export, intruder) = (server.exported().await, caller(id, secret, None));
+    assert!(server.reads(&intruder).await);
+    server.administer("DeleteAccessKey", &[("AccessKeyId", id)]).await;
+    assert!(server.apply(export).await.unwrap().concat().contains("not used"));
+    assert!(!server.reads(&intruder).await);
 }
