@@ -9,7 +9,7 @@ use crate::report;
 const CONVENTIONS: [&str; 4] = ["Error", "Input", "Output", "Settings"];
 
 /// Number of types in the list. Lower it when the list shrinks; never raise it.
-const LISTED_MAX: usize = 393;
+const LISTED_MAX: usize = 391;
 
 /// Returns the names of the structs, enums, traits and type aliases in a file. Associated types and types within
 /// functions are indented.

@@ -158,8 +158,6 @@ impl Sequencer {
     }
 
     pub(super) fn run(mut self, queue: &Receiver<PendingCommit>) {
-        // No commit is acknowledged after this thread ends, even if it panics.
-        let _close_on_drop = CloseOnDrop(Arc::clone(&self.set));
         let mut group = Vec::with_capacity(GROUP_MAX);
         loop {
             crossbeam_channel::select! {
@@ -180,7 +178,6 @@ impl Sequencer {
             }
             self.handle_pending_events();
         }
-        self.close();
     }
 
     /// Adds the waiting transactions to a group, and those that it is worth waiting for.
@@ -469,11 +466,9 @@ impl Sequencer {
     }
 }
 
-/// Marks the metadata as stopped when the sequencer's thread ends, even by a panic.
-struct CloseOnDrop(Arc<ReplicaSet>);
-
-impl Drop for CloseOnDrop {
+/// Stops all commits and waits for the replicas, also after a panic. RocksDB aborts if a thread closes it while the process ends.
+impl Drop for Sequencer {
     fn drop(&mut self) {
-        self.0.close();
+        self.close();
     }
 }

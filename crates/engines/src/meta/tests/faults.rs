@@ -163,6 +163,9 @@ fn a_stopped_committer_is_detected() {
     assert!(matches!(refused, Ok(Err(CommitError::Unavailable(_)))), "{refused:?}");
     wait_for("it has stopped", || meta.has_stopped());
     assert!(matches!(meta.commit(put("b", 1)), Err(CommitError::Unavailable(_))));
+    drop(meta);
+    // The lock of the database is free only if the thread of its replica has ended.
+    places.open().commit(put("c", 1)).unwrap();
 }
 
 #[test]
