@@ -286,16 +286,16 @@ async fn a_version_that_was_hidden_before_does_not_return_to_a_newer_shared_fold
     let server = Server::new();
     let (ada, _) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
     let enable = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
-    ada.put(&["work/secret"]).await;
+    ada.put(&["plan/secret"]).await;
     server.send("PUT", &format!("/{}?versioning", ada.home), &[], enable).await;
-    ada.remove("work/secret").await;
+    ada.remove("plan/secret").await;
     moment(&server).await;
-    ada.put(&["work/new"]).await;
-    ada.call("PUT", "shares", json!({ "key": "work/", "name": "bob", "access": "read" })).await;
-    server.send("DELETE", &format!("/{}/work/secret?versionId=null", ada.home), &[], b"").await;
+    ada.put(&["plan/new"]).await;
+    ada.call("PUT", "shares", json!({ "key": "plan/", "name": "bob", "access": "read" })).await;
+    server.send("DELETE", &format!("/{}/plan/secret?versionId=null", ada.home), &[], b"").await;
     let store = &server.fixture.store;
     let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap();
-    let deleted = store.trash().last_removed(home.record.id, "work/secret").await.unwrap().unwrap();
+    let deleted = store.trash().last_removed(home.record.id, "plan/secret").await.unwrap().unwrap();
     assert!(store.restores().refuse_newer_shared_folder(&home, &deleted).await.is_err());
 }
 

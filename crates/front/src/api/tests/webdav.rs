@@ -126,7 +126,7 @@ async fn a_name_that_xml_cannot_contain_is_refused_and_hidden() {
 async fn a_folder_takes_its_id_to_another_home_and_no_other_folder_gets_it() {
     let server = Server::new();
     let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
-    ada.put(&["work/file"]).await;
+    ada.put(&["plan/file"]).await;
     bob.put(&["common/file"]).await;
     bob.call("PUT", "shares", json!({ "key": "common/", "name": "ada", "access": "change" })).await;
     let id_of = async |path: &str| {
@@ -138,13 +138,13 @@ async fn a_folder_takes_its_id_to_another_home_and_no_other_folder_gets_it() {
         assert_eq!(reply.status, 207, "{path}");
         reply.text().split("id>").nth(1).unwrap().to_owned()
     };
-    let (id, to) = (id_of("work/").await, json!({ "bucket": bob.home, "folder": "common/" }));
-    ada.call("POST", "copy", json!({ "keys": ["work/"], "to": to, "name": "copy" })).await;
-    ada.call("POST", "move", json!({ "keys": ["work/"], "to": to })).await;
-    ada.put(&["work/new"]).await;
-    assert_eq!(id_of("Shared%20with%20me/common/work/").await, id);
+    let (id, to) = (id_of("plan/").await, json!({ "bucket": bob.home, "folder": "common/" }));
+    ada.call("POST", "copy", json!({ "keys": ["plan/"], "to": to, "name": "copy" })).await;
+    ada.call("POST", "move", json!({ "keys": ["plan/"], "to": to })).await;
+    ada.put(&["plan/new"]).await;
+    assert_eq!(id_of("Shared%20with%20me/common/plan/").await, id);
     assert_ne!(id_of("Shared%20with%20me/common/copy/").await, id);
-    assert_ne!(id_of("work/").await, id);
+    assert_ne!(id_of("plan/").await, id);
 }
 
 #[actix_rt::test]
