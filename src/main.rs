@@ -6,6 +6,9 @@ use std::process::ExitCode;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-fn main() -> ExitCode {
-    holdall::cli::main()
+fn main() {
+    let code = holdall::cli::main();
+    holdall_core::sys::exit::with(
+        (0..=u8::MAX).find(|number| ExitCode::from(*number) == code).map_or(1, i32::from),
+    )
 }

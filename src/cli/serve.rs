@@ -331,7 +331,7 @@ fn serve(
         }
         tracing::warn!(signal = name, "second signal: ending at once");
         remove_temporary_directory();
-        std::process::exit(SECOND_SIGNAL);
+        holdall_core::sys::exit::with(SECOND_SIGNAL);
     });
     runtime.block_on(running.stop());
     tracing::info!("stopped");

@@ -146,10 +146,10 @@ fn write_if_open(text: &str) {
 fn write_or_exit(text: &str) {
     match write_out(text) {
         Ok(()) => {}
-        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => std::process::exit(CLOSED_PIPE),
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => holdall_core::sys::exit::with(CLOSED_PIPE),
         Err(error) => {
             print_aside(format!("holdall: cannot write to standard output: {error}"));
-            std::process::exit(1);
+            holdall_core::sys::exit::with(1);
         }
     }
 }

@@ -41,6 +41,7 @@ mod reports;
 mod roster;
 mod services;
 mod sign_in;
+mod sockets;
 mod storage;
 mod task_senders;
 pub mod telemetry;
@@ -76,7 +77,6 @@ use holdall_core::sys::entropy::SystemEntropy;
 use holdall_core::sys::machine;
 use holdall_core::sys::metrics::Metrics;
 use holdall_core::sys::timer;
-use holdall_core::tls::ListenerTls;
 use holdall_front::api::admin;
 use holdall_front::api::admin::Admin;
 use holdall_front::api::admin::AdminAuthenticator;
@@ -101,9 +101,8 @@ use holdall_store::store::Machine;
 use holdall_store::store::Store;
 
 use credentials::LoadedCredentials;
-use listeners::Listeners;
-use pages::PageListeners;
 use services::CertificateJob;
+use sockets::Sockets;
 use storage::EngineAccess;
 use storage::OpenedStorage;
 use volumes::OpenHandles;
@@ -194,23 +193,41 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
         &machine::Machine::observe(),
         machine::raise_open_files(),
     );
-    let tls = ListenerTls::load(&config.tls)?;
-    let listeners = Listeners::bind(config)?;
-    let addresses @ (address, admin_address, website_address, console_address) = listeners.addresses()?;
-    let Listeners { s3: s3_listener, admin: admin_listener, website, console, webdav } = listeners;
-    let (machine, pages) = (system_machine()?, PageListeners::new([website, console, webdav], config)?);
+    let sockets = Sockets::bind(config)?;
+    let machine = system_machine()?;
     let opened = layout::open_storage(config, &machine, access)?;
+    let started = start_on(&opened, config, access, sources, sockets, machine);
+    let open_handles = opened.into_handles();
+    match started {
+        Ok((running, banner)) => Ok((RunningServer { open_handles, ..running }, banner)),
+        Err(error) => {
+            open_handles.into_iter().for_each(OpenHandles::close);
+            Err(error)
+        }
+    }
+}
+
+/// Starts the store, the jobs and the listeners on open storage.
+fn start_on(
+    opened: &OpenedStorage,
+    config: &Config,
+    access: EngineAccess,
+    sources: IdentitySources,
+    Sockets { addresses, s3: s3_listener, admin: admin_listener, pages, tls }: Sockets,
+    machine: Machine,
+) -> Result<(RunningServer, StartupBanner), Error> {
+    let (address, admin_address, website_address, console_address) = addresses;
     let is_moving = opened.check_moved()?;
     let credential_files = opened.credential_files();
     let root =
         credentials::load_or_generate(&config.credentials, &credential_files, machine.entropy.as_ref())?;
-    let (store, layout) = open_store(config, &opened, &root, &machine)?;
+    let (store, layout) = open_store(config, opened, &root, &machine)?;
     let store = Arc::new(with_rules(store, config, access));
-    let mut banner = StartupBanner::new(config, &opened, &root, addresses).with_layout(layout, &store)?;
+    let mut banner = StartupBanner::new(config, opened, &root, addresses).with_layout(layout, &store)?;
     banner.webdav = pages.webdav_address;
     let is_stopping = Arc::new(AtomicBool::new(false));
     let authenticator = admin_authenticator(config, &root, &machine);
-    let root = recovery::load_keys(config, (&opened, &credential_files), root, (&store, &machine))?;
+    let root = recovery::load_keys(config, (opened, &credential_files), root, (&store, &machine))?;
     let heartbeat = engines::announce(config, &store, &root, (address, &machine))?;
     let service = service(config, (root, sources), &store, &machine);
     let mut left_out = config.left_out.clone();
@@ -253,7 +270,7 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
         is_stopping,
         traces,
         store,
-        open_handles: opened.into_handles(),
+        open_handles: None,
     };
     Ok((running, banner))
 }

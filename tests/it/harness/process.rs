@@ -182,7 +182,8 @@ fn launch(
 pub fn output_of(command: &mut Command) -> CommandOutput {
     let Output { status, stdout, stderr } = command.output().unwrap();
     let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
-    CommandOutput { code: status.code().unwrap(), out: text(stdout), err: text(stderr) }
+    let (out, err) = (text(stdout), text(stderr));
+    CommandOutput { code: status.code().unwrap_or_else(|| panic!("{status}: {err}")), out, err }
 }
 
 /// Converts a path to an argument.

@@ -10,6 +10,7 @@ pub mod clock;
 pub mod confine;
 pub mod disk;
 pub mod entropy;
+pub mod exit;
 pub mod failpoint;
 pub mod machine;
 pub mod metrics;

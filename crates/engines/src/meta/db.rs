@@ -42,6 +42,7 @@ use crate::meta::keys::SystemRow;
 use crate::sys::disk::Disk as _;
 use crate::sys::disk::RealDisk;
 use crate::sys::disk::is_temporary;
+use crate::sys::exit::StaticsGuard;
 
 /// Durability of acknowledged commits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -96,6 +97,8 @@ pub(super) struct Setup {
     keeps_logs: bool,
     /// Creation time for new databases, which is the same in all replicas.
     created: Timestamp,
+    /// The thread of a replica can open its database at any time.
+    _statics: StaticsGuard,
 }
 
 impl Setup {
@@ -112,6 +115,7 @@ impl Setup {
             open_files: options.open_files.map(|files| files / replicas.max(1)),
             keeps_logs: replicas > 1,
             created,
+            _statics: StaticsGuard::default(),
         }
     }
 
@@ -140,6 +144,7 @@ pub(super) struct Database {
     retentions: AtomicUsize,
     /// Set while the rows of the logs stay in memory, because the disk has no room for them.
     rows_in_memory: Mutex<Option<RowsInMemory>>,
+    _statics: StaticsGuard,
 }
 
 impl Database {
@@ -181,6 +186,7 @@ impl Database {
             is_read_only: false,
             retentions: AtomicUsize::new(0),
             rows_in_memory: Mutex::new(rows_in_memory),
+            _statics: StaticsGuard::default(),
         };
         // A change of an option writes and parses the file with all options, which is a large part of a start.
         if !is_temporary(path) {
@@ -245,6 +251,7 @@ impl Database {
             is_read_only: true,
             retentions: AtomicUsize::new(0),
             rows_in_memory: Mutex::default(),
+            _statics: StaticsGuard::default(),
         };
         database.known_format()?;
         Ok(database)

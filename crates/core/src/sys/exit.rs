@@ -1,0 +1,35 @@
+//! The end of the process.
+//!
+//! `exit` destroys the static objects of C++ while other threads still run. A thread that then calls RocksDB aborts the process,
+//! and the exit code is lost. Such a thread cannot always be joined, because its disk may hang.
+
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering;
+
+static GUARDS: AtomicUsize = AtomicUsize::new(0);
+
+/// While it exists, [`with`] runs no exit handler. As the last field of a struct, it also covers the drop of the others.
+pub struct StaticsGuard(());
+
+impl Default for StaticsGuard {
+    fn default() -> Self {
+        GUARDS.fetch_add(1, Ordering::SeqCst);
+        Self(())
+    }
+}
+
+impl Drop for StaticsGuard {
+    fn drop(&mut self) {
+        GUARDS.fetch_sub(1, Ordering::SeqCst);
+    }
+}
+
+/// Ends the process with an exit code. Exit handlers, such as those of a profiler, run if that is safe.
+#[expect(unsafe_code, reason = "no dependency wraps `_exit`")]
+pub fn with(code: i32) -> ! {
+    if GUARDS.load(Ordering::SeqCst) == 0 {
+        std::process::exit(code);
+    }
+    // SAFETY: the call takes a number and accesses no memory.
+    unsafe { libc::_exit(code) }
+}
