@@ -11,6 +11,7 @@ use super::terminal::say;
 use super::terminal::say_aside;
 use holdall_core::config::setup_file::SetupFile;
 use holdall_front::api::admin::identity::wire::Applied;
+use holdall_service::ops::setup::is_refusal;
 
 /// Create or update accounts, policies, groups, users, keys, buckets and event targets from a file
 #[derive(Debug, Args)]
@@ -59,9 +60,13 @@ pub(super) fn run(args: &ApplyArgs) -> anyhow::Result<()> {
         "settings of {} were refused; all else was applied",
         human::count(failed, "bucket", "buckets")
     );
-    let summary = match all.len() {
-        0 => "No changes: everything already matches the file".to_owned(),
+    let refused = all.iter().filter(|change| is_refusal(change)).count();
+    let summary = match all.len() - refused {
+        0 if refused == 0 => "No changes: everything already matches the file".to_owned(),
         changes => human::count(changes as u64, "change", "changes"),
     };
-    args.remote.print(&Applied { changes: all }, format!("{summary}."))
+    args.remote.print(&Applied { changes: all }, format!("{summary}."))?;
+    let secrets = human::count(refused as u64, "secret", "secrets");
+    anyhow::ensure!(refused == 0, "the server refused {secrets} of the file; all else was applied");
+    Ok(())
 }

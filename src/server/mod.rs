@@ -365,7 +365,10 @@ fn apply_setup(config: &Config, service: &Service) -> Result<(), Error> {
     let operator = service.operator("ApplySetup", None);
     let applied = runtime.block_on(ops::setup::apply_file(service, &operator, &setup));
     for change in applied.map_err(|error| failed(error.to_string()))? {
-        tracing::info!(change, "applied a change of the setup file");
+        match ops::setup::is_refusal(&change) {
+            true => tracing::warn!(change, "an entry of the setup file was refused"),
+            false => tracing::info!(change, "applied a change of the setup file"),
+        }
     }
     Ok(())
 }

@@ -344,6 +344,9 @@ pub async fn edit(
             derived_key::derive(transaction, owner, id).await?;
         }
         if let Some(secret) = secret {
+            if *owner == TargetUser::Root {
+                compromise::record_key(transaction, id, &record);
+            }
             let entropy = call.service.entropy.as_ref();
             record.secret = call.service.root.master_key.seal(secret.expose().as_bytes(), id, entropy);
         }
@@ -383,8 +386,8 @@ async fn authorize_change(
 
 /// DeleteAccessKey.
 pub async fn delete(call: &IamContext<'_>, owner: &TargetUser, id: &str) -> Result<(), Error> {
-    // `holdall user revoke` does not apply to the operator, who ends a leak by deleting keys.
-    delete_with(call, owner, id, *owner == TargetUser::Root && call.account == AccountId::MAIN).await
+    // `holdall user revoke` does not apply to root users, who end a leak by deleting keys or replacing their secrets.
+    delete_with(call, owner, id, *owner == TargetUser::Root).await
 }
 
 /// Deletes a key. If it `may_have_leaked`, no setup file brings its secret back.

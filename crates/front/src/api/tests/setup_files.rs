@@ -8,8 +8,13 @@ use super::actors::PASSWORD;
 use super::actors::signed_in;
 use super::sharing::caller;
 use super::sharing::field;
+use crate::auth::Secret;
 use crate::iam::IamContext;
 use crate::iam::Name;
+use crate::iam::access_key;
+use crate::iam::access_key::AccessKeyChange;
+use crate::iam::access_key::CreateAccessKeyInput;
+use crate::iam::access_key::TargetUser;
 use crate::iam::account;
 use crate::iam::export::ExportedSetup;
 use crate::iam::revocation;
@@ -141,4 +146,29 @@ async fn an_export_does_not_bring_back_a_deleted_key_of_the_root_user() {
     server.administer("DeleteAccessKey", &[("AccessKeyId", id)]).await;
     assert!(server.apply(export).await.unwrap().concat().contains("not used"));
     assert!(!server.reads(&intruder).await);
+}
+
+#[actix_rt::test]
+async fn no_file_brings_back_an_earlier_secret_of_any_root_user() {
+    let server = Server::with_file().await;
+    server.apply(json!({ "account": [{ "name": "tenant" }] })).await.unwrap();
+    let operator = server.service.operator("UpdateAccessKey", None);
+    for (name, is_deleted) in [("main", false), ("tenant", false), ("tenant", true)] {
+        let call = IamContext::new(server.service.iam(), &operator, "iam:UpdateAccessKey").unwrap();
+        let account = account::find(&call, name).await.unwrap().id;
+        let (call, root) = (call.about(account).unwrap(), &TargetUser::Root);
+        let leaked = access_key::create(&call, root, &CreateAccessKeyInput::default()).await.unwrap();
+        let id = &leaked.key.id;
+        if is_deleted {
+            access_key::delete(&call, root, id).await.unwrap();
+        } else {
+            let change =
+                AccessKeyChange { secret: Some(Secret::new("new-secret".to_owned())), ..Default::default() };
+            access_key::edit(&call, root, id, &change).await.unwrap();
+        }
+        let file =
+            json!({ "key": [{ "account": name, "access_key": id, "secret_key": leaked.secret.expose() }] });
+        assert!(setup::is_refusal(&server.apply(file).await.unwrap()[0]), "{name}");
+        assert!(!access_key::matches(&call, id, &leaked.secret, None).await.unwrap(), "{name}");
+    }
 }

@@ -1,5 +1,6 @@
 //! Applies the accounts, groups, users, roles and providers of a setup file.
 
+use super::REFUSED;
 use super::SetupRun;
 use super::parse_name;
 use super::parse_path;
@@ -143,7 +144,7 @@ impl SetupRun<'_> {
                 .password
                 .is_none()
             {
-                self.add_change("user", &wanted.name, &format!("password not used, because {reason}"));
+                self.add_change("user", &wanted.name, &format!("password {REFUSED} {reason}"));
             }
         }
         let has_login = wanted.password_hash.is_some() || wanted.home.is_some();

@@ -33,6 +33,14 @@ use crate::store::records;
 /// Action in the audit log for the record of a key that the file has applied.
 const RECORD_KEY: &str = "holdall:RecordSetupKey";
 
+/// Begins the description of an entry whose secret was revoked.
+const REFUSED: &str = "not used after a revocation:";
+
+/// Returns whether a line of the result reports a secret that was refused.
+pub fn is_refusal(change: &str) -> bool {
+    change.contains(REFUSED)
+}
+
 /// Applies a setup file with the permissions of the operator. Returns one line of text for each change.
 pub async fn apply(
     service: &Service,
@@ -180,7 +188,7 @@ impl<'a> SetupRun<'a> {
         access_key::check_import(&call, id, &secret)?;
         let key = SetupKey { owner: &owner, id, secret: &secret };
         if let Some(reason) = key.objection(&call, wanted.renewed_after.as_deref()).await? {
-            self.add_change("key", id, &format!("not used, because {reason}"));
+            self.add_change("key", id, &format!("{REFUSED} {reason}"));
             return Ok(());
         }
         self.put_key(account, &key, wanted, expires).await?;
