@@ -110,6 +110,22 @@ impl SharedPaths<'_> {
         Ok(row.map(|row| row.record).unwrap_or_default())
     }
 
+    /// Returns whether a file or folder has a link that was created after a time.
+    pub(crate) async fn has_link_since(
+        self,
+        bucket: BucketId,
+        key: &str,
+        time: Timestamp,
+    ) -> Result<bool, Error> {
+        for id in self.get(bucket, key).await?.links {
+            let link = self.store.metadata.get::<ShareLink>(&identity::share_link(&id)).await?;
+            if link.is_some_and(|link| link.record.created > time) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Returns the keys with links or shares that begin with `prefix`.
     pub async fn keys(self, bucket: BucketId, prefix: &str) -> Result<Vec<String>, Error> {
         let (mut keys, mut after) = (Vec::new(), None);

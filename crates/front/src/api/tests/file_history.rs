@@ -10,9 +10,11 @@ use serde_json::json;
 use super::Server;
 use super::files::Person;
 use super::files::column;
+use super::sharing::root;
 use crate::base::Timestamp;
 use crate::recovery::Recovery as _;
 use crate::s3::name::BucketName;
+use crate::store::records::BucketTrash;
 use crate::sys::timer;
 
 const NAMES: [&str; 3] = ["a", "b", "c"];
@@ -571,5 +573,25 @@ async fn no_name_in_a_home_is_a_file_and_a_folder() {
         let (file, inner) = (format!("race{number}"), format!("race{number}/x"));
         let (one, other) = join(ada.save(&inner, 1), ada.save(&file, 1)).await;
         assert_eq!((one.min(other), one.max(other)), (200, 400));
+    }
+}
+
+#[actix_rt::test]
+async fn a_private_file_does_not_return_to_a_linked_folder_without_a_marker() {
+    let server = Server::with_file().await;
+    let (store, name) = (&server.fixture.store, BucketName::new("bkt").unwrap());
+    let keep = BucketTrash { keep: Some(Duration::from_secs(86_400)), ..BucketTrash::default() };
+    store.trash().configure(&store.buckets().get(&name).await.unwrap().unwrap(), keep).await.unwrap();
+    let bucket = store.buckets().get(&name).await.unwrap().unwrap();
+    for (key, is_private) in [("plans/secret", true), ("plans/seen", false)] {
+        server.send("PUT", &format!("/bkt/{key}"), &[], b"content").await;
+        server.send("DELETE", &format!("/bkt/{key}"), &[], b"").await;
+        moment(&server).await;
+        if is_private {
+            server.send("PUT", "/bkt/plans/public", &[], b"content").await;
+            server.share(&root(), json!({ "bucket": "bkt", "key": "plans/", "access": "read" })).await;
+        }
+        let deleted = store.trash().last_removed(bucket.record.id, key).await.unwrap().unwrap();
+        assert_eq!(store.restores().refuse_newer_shared_folder(&bucket, &deleted).await.is_err(), is_private);
     }
 }

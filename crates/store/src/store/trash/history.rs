@@ -158,8 +158,12 @@ impl Trash<'_> {
         than: Timestamp,
     ) -> Result<bool, Error> {
         let marker = self.store.objects().read_row(keys::current(bucket, folder)).await?;
-        Ok(marker.is_some_and(|marker| marker.record.head.modified > than)
-            || self.has_changed_hands(bucket, folder, than).await?)
+        let is_newer = match marker {
+            Some(marker) => marker.record.head.modified > than,
+            // Only its links show since when a folder without a marker exists.
+            None => self.store.sharing().has_link_since(bucket, folder, than).await?,
+        };
+        Ok(is_newer || self.has_changed_hands(bucket, folder, than).await?)
     }
 
     /// Returns whether a key has had another file or folder after a time: by a rename, or by a deletion.
