@@ -2,7 +2,7 @@
 //!
 //! 1. One transaction revokes all ways to sign in or to sign a request, with the links and the invitations.
 //! 2. The shares end one by one, because no intruder can add any now. After an interruption, the call is repeated.
-//! 3. The open uploads of visitors are aborted. After an interruption, they wait for a lifecycle rule.
+//! 3. The open uploads of visitors are aborted. After an interruption, those outside the home wait for a lifecycle rule.
 
 use super::Error;
 use super::access_key;
@@ -35,12 +35,10 @@ pub async fn revoke(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     let hash = call.service.hash_password(&turn, &unknown, &user.id).await?;
     drop(turn);
     let (home, links) = revoke_credentials(call, (name, &user.id), &hash).await?;
-    let shares = match home {
-        Some(home) => end_shares(call, &user.id, &home).await,
-        None => Ok(()),
-    };
+    let Some(home) = home else { return links.abort_uploads(call.service).await };
+    let shares = end_shares(call, &user.id, &home).await;
     // A repeated call no longer finds the links.
-    shares.and(links.abort_uploads(call.service).await)
+    shares.and(links.with_bucket(&home.bucket).abort_uploads(call.service).await)
 }
 
 /// Does the first step. `hash` is the new password, sealed for the user with this id. Returns its home and its links.

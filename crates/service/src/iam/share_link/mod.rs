@@ -313,7 +313,7 @@ pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
     call.service.store.identities().commit(transaction).await?;
     call.context.entry(call.action, &info.link.arn(id)).changed();
     call.service.unbind_link(id, &info.link).await?;
-    DeletedLinks::default().with(id, &info.link).abort_uploads(call.service).await
+    DeletedLinks::default().with(&info.link).abort_uploads(call.service).await
 }
 
 /// Deletes the links of a user.
@@ -325,7 +325,7 @@ pub(super) async fn delete_all(
     for id in ids(transaction, user).await? {
         // A damaged row must not keep its user from being deleted or revoked.
         if let Ok(Some(link)) = transaction.call.service.record(&identity_keys::share_link(&id)).await {
-            deleted = deleted.with(&id, &link);
+            deleted = deleted.with(&link);
         }
         transaction.delete(identity_keys::share_link(&id));
         transaction.delete(identity_keys::share_link_use(&id));

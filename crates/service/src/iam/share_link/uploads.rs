@@ -1,6 +1,5 @@
 //! Binds the multipart uploads of visitors to their link. No other link can use them, and they are aborted with it.
 
-use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 
 use super::VISITOR_KEY;
@@ -9,6 +8,8 @@ use crate::iam::Error;
 use crate::iam::IamService;
 use crate::s3::name::ObjectKey;
 use crate::store::UploadQuery;
+use crate::store::identity_keys;
+use crate::store::records::Empty;
 use crate::store::records::ShareLink;
 use crate::store::records::SharedAccess;
 
@@ -20,33 +21,35 @@ pub(crate) fn link_header(caller: Option<&Caller>) -> Option<&(String, String)> 
     caller?.session.as_ref()?.claims.iter().find(|(name, _)| name == VISITOR_KEY)
 }
 
-/// The ids of the upload links that a commit deletes, by the names of their buckets.
+/// The names of the buckets that have lost upload links.
 #[must_use = "the open uploads of their visitors take the quota of the buckets"]
 #[derive(Default)]
-pub(in crate::iam) struct DeletedLinks(BTreeMap<String, BTreeSet<String>>);
+pub(in crate::iam) struct DeletedLinks(BTreeSet<String>);
 
 impl DeletedLinks {
-    pub(super) fn with(mut self, id: &str, link: &ShareLink) -> Self {
-        if link.access == SharedAccess::Upload {
-            self.0.entry(link.bucket.clone()).or_default().insert(id.to_owned());
-        }
+    pub(super) fn with(self, link: &ShareLink) -> Self {
+        if link.access == SharedAccess::Upload { self.with_bucket(&link.bucket) } else { self }
+    }
+
+    pub(in crate::iam) fn with_bucket(mut self, bucket: &str) -> Self {
+        self.0.insert(bucket.to_owned());
         self
     }
 
-    /// Aborts the uploads that the visitors have left open.
+    /// Aborts all uploads in these buckets whose link no longer exists, also those that an interrupted call has left.
     pub(in crate::iam) async fn abort_uploads(self, service: &IamService) -> Result<(), Error> {
-        for (bucket, links) in &self.0 {
-            Box::pin(service.abort_uploads_of(links, bucket)).await?;
+        let mut outcome = Ok(());
+        for bucket in &self.0 {
+            outcome = outcome.and(Box::pin(service.abort_uploads_without_link(bucket)).await);
         }
-        Ok(())
+        outcome
     }
 }
 
 impl IamService {
-    async fn abort_uploads_of(&self, links: &BTreeSet<String>, bucket: &str) -> Result<(), Error> {
+    async fn abort_uploads_without_link(&self, bucket: &str) -> Result<(), Error> {
         let Some(bucket) = self.store.buckets().get_by_name(bucket).await? else { return Ok(()) };
         let (bucket, uploads) = (bucket.record.id, self.store.uploads());
-        let names_link = |(name, id): &(String, String)| name == VISITOR_KEY && links.contains(id);
         let (mut key_marker, mut upload_marker) = (None, None);
         loop {
             // The folder may have been renamed since an upload began, so no prefix selects them.
@@ -54,10 +57,9 @@ impl IamService {
             let page = uploads.list(bucket, query).await?;
             for upload in page.uploads {
                 let Ok(key) = ObjectKey::new(upload.key) else { continue };
-                if uploads
-                    .creation_headers(bucket, &key, &upload.id)
-                    .await?
-                    .is_some_and(|all| all.iter().any(names_link))
+                let headers = uploads.creation_headers(bucket, &key, &upload.id).await?;
+                if let Some((_, link)) = headers.iter().flatten().find(|(name, _)| name == VISITOR_KEY)
+                    && self.record::<Empty>(&identity_keys::share_link(link)).await?.is_none()
                 {
                     uploads.abort(bucket, &key, &upload.id).await?;
                 }
