@@ -178,6 +178,12 @@ impl MetadataStore {
         self.set.replicas().iter().map(|replica| replica.status(leader, newest)).collect()
     }
 
+    /// Returns the reason why a replica does not release the space of old logs or deleted rows.
+    #[doc(hidden)]
+    pub fn upkeep_failure(&self) -> Option<String> {
+        self.set.replicas().iter().find_map(|replica| replica.upkeep_failure.lock().clone())
+    }
+
     /// Adds a replica, which is updated or built in the background. `voter` means that it is one of
     /// `Options::voters` and returns; otherwise it is a learner until it is promoted. Attaching a known
     /// replica again at the same place has no effect, because it looks for its disk itself.

@@ -86,6 +86,8 @@ pub(super) struct Replica {
     /// Bytes of writes that are queued for the replica.
     pub(super) queued_bytes: AtomicUsize,
     pub(super) activity: Mutex<Activity>,
+    /// The reason why old logs or deleted rows are not removed.
+    pub(super) upkeep_failure: Mutex<Option<String>>,
 }
 
 impl Replica {
@@ -100,6 +102,7 @@ impl Replica {
             applied: AtomicU64::new(0),
             queued_bytes: AtomicUsize::new(0),
             activity: Mutex::new(Activity::CatchesUp),
+            upkeep_failure: Mutex::default(),
         }
     }
 
@@ -323,13 +326,11 @@ impl ReplicaWorker {
             {
                 return self.fail(error);
             }
-            let keep = self.database().and_then(|database| {
-                self.has_reserve = self.upkeep.run(&database, &self.setup, &self.set)?;
-                Ok(())
-            });
-            return keep.unwrap_or_else(
-                |error| tracing::debug!(%error, "the files of the metadata replica could not be maintained"),
-            );
+            if let Some(database) = self.replica.database().filter(|database| !database.is_read_only()) {
+                self.has_reserve = self.upkeep.run(&database, &self.setup, &self.set, timer::now());
+            }
+            *self.replica.upkeep_failure.lock() = self.upkeep.lasting_failure(timer::now());
+            return;
         };
         if timer::now() < at {
             return;
@@ -423,7 +424,7 @@ impl ReplicaWorker {
             Ok(database) => {
                 self.existed = true;
                 self.upkeep = FileUpkeep::default();
-                // Maintenance repeats this, and logs errors.
+                // Maintenance repeats this, and reports errors.
                 self.has_reserve = space::keep_reserve(&RealDisk, &database.path).unwrap_or(false);
                 *self.replica.database.write() = Some(Arc::new(database));
                 (self.reopen_at, self.attempts) = (None, 0);

@@ -74,10 +74,10 @@ impl TombstoneRemoval {
             if database.property(*family, "rocksdb.num-deletes-active-mem-table")? < TOMBSTONES_MIN as u64 {
                 *since = None;
             } else if now.duration_since(*since.get_or_insert(now)) >= flush_delay(database, *family)? {
-                *since = None;
                 if try_flush(database, &mut self.room, &[*family])? {
                     self.logs = DeletedInLogs::Live(now);
                 }
+                *since = None;
             }
         }
         match self.logs {

@@ -45,7 +45,7 @@ impl MetadataReplicaJob {
         }
         if !has_more && done_total.is_none() {
             self.copied_bytes = None;
-            return Ok(Step::Idle);
+            return self.store.volumes().check_metadata_upkeep().map(|()| Step::Idle);
         }
         let (done, total) = done_total.unwrap_or_default();
         match self.copied_bytes.replace(done) {

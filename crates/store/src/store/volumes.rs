@@ -171,6 +171,15 @@ impl<'a> Volumes<'a> {
         self.service()?.run(Membership::adjust_metadata_replicas)?.answer().await?
     }
 
+    /// Checks that all metadata replicas release the space of old logs and deleted rows.
+    #[doc(hidden)]
+    pub fn check_metadata_upkeep(self) -> Result<(), crate::store::Error> {
+        let failure = self.store.metadata.local().and_then(|local| local.store().upkeep_failure());
+        failure.map_or(Ok(()), |reason| {
+            Err(crate::store::Error::internal("release space in the metadata", reason))
+        })
+    }
+
     /// Checks all volumes now. Otherwise this happens every few seconds.
     ///
     /// # Errors

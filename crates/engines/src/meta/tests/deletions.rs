@@ -10,6 +10,7 @@ use rocksdb::perf::set_perf_stats;
 use super::*;
 use crate::base::BlobId;
 use crate::meta::tombstones::TombstoneRemoval;
+use crate::meta::upkeep::FileUpkeep;
 use crate::sys::disk::Disk as _;
 use crate::sys::disk::RealDisk;
 use crate::sys::timer;
@@ -80,4 +81,24 @@ fn deleted_bodies_leave_the_blob_files_and_the_logs_that_no_replica_needs() {
         let logs = RealDisk.list(&database.path.join("archive")).unwrap();
         assert_eq!(logs.len() > 1, needs_logs, "{logs:?}");
     }
+}
+
+#[test]
+fn upkeep_that_keeps_failing_is_reported_until_it_works() {
+    let directory = tempfile::tempdir().unwrap();
+    let meta = open(&directory);
+    let (database, mut upkeep, start) = (database(&meta), FileUpkeep::default(), timer::now());
+    let setup = crate::meta::db::Setup::new(&options(), 1, crate::base::Timestamp::from_secs(1));
+    let mut failure_after = |seconds| {
+        let now = start + Duration::from_secs(seconds);
+        upkeep.run(&database, &setup, &meta.set, now);
+        upkeep.lasting_failure(now)
+    };
+    let unreadable = database.path.join("archive/1.log");
+    std::fs::create_dir_all(unreadable.parent().unwrap()).unwrap();
+    std::os::unix::fs::symlink(&unreadable, &unreadable).unwrap();
+    assert_eq!(failure_after(0), None);
+    assert!(failure_after(30).unwrap().contains("archive"));
+    RealDisk.remove(&unreadable).unwrap();
+    assert_eq!(failure_after(32), None);
 }
