@@ -1,7 +1,6 @@
 """Ways back on damaged data, with a wrong clock, and beside another copy of the deployment."""
 
 import datetime
-import glob
 import pathlib
 import re
 import shutil
@@ -14,6 +13,7 @@ from others import Minio
 from place import Place
 from place import check
 from place import scratch
+from place import shifted_clock
 from place import started
 from process import until
 from record import VERSIONING
@@ -55,14 +55,6 @@ def backup_ids(place: Place) -> list[str]:
 def paused_jobs(place: Place) -> set[str]:
     """Returns the names of the jobs that are paused or held."""
     return {job["name"] for job in place.json("holdall job list")["jobs"] if job["state"] == "paused"}
-
-
-def shifted_clock() -> dict[str, str]:
-    """Returns the environment of a process whose wall clock is off by FAKETIME."""
-    libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
-    if not libraries:
-        raise checks.Skipped("needs libfaketime")
-    return {"LD_PRELOAD": libraries[0], "FAKETIME": "+0", "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1"}
 
 
 def archive_settings(minio: Minio) -> dict[str, str]:

@@ -1,6 +1,7 @@
 """A deployment on either engine, and an operator who types the commands of docs/backup.md."""
 
 import contextlib
+import glob
 import json
 import os
 import pathlib
@@ -171,6 +172,14 @@ def call(place: Place, key: tuple[str, str], method: str, name: str, document: D
     status, _, body = Client(place.console_port, *key, timeout=300).request(method, f"/-/api/{name}", None, json.dumps(document).encode())
     equal(status, 200, f"the status of {name}: {body[:300]}")
     return dict(json.loads(body))
+
+
+def shifted_clock() -> dict[str, str]:
+    """Returns the environment of a process whose wall clock is off by FAKETIME."""
+    libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+    if not libraries:
+        raise checks.Skipped("needs libfaketime")
+    return {"LD_PRELOAD": libraries[0], "FAKETIME": "+0", "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1"}
 
 
 @contextlib.contextmanager

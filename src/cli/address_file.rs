@@ -22,7 +22,7 @@ pub(super) fn write(loaded: &Loaded, running: &RunningServer, credentials: Optio
     let Some(path) = &loaded.config.address_file else { return };
     let tls = &loaded.config.tls;
     let (s3, admin) =
-        (url(tls.is_used(), running.address), url(tls.is_used_by_admin(), running.admin_address));
+        (url(loaded.config.uses_tls(), running.address), url(tls.is_used_by_admin(), running.admin_address));
     let pointed = credentials.map_or(Ok(()), |file| {
         replace_private_file(&pointer(path), std::path::absolute(file)?.as_os_str().as_encoded_bytes())
     });

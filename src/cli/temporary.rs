@@ -65,12 +65,12 @@ pub(super) fn print_ready(config: &Config, running: &RunningServer, banner: &Sta
     let (access_key, generated_secret) = banner.root_keys();
     let configured_secret = config.credentials.secret_key.as_ref().map(|key| key.as_str());
     let line = json!({
-        "endpoint": url(config.tls.is_used(), running.address),
+        "endpoint": url(config.uses_tls(), running.address),
         "access_key": access_key,
         "secret_key": generated_secret.or(configured_secret),
         "region": config.s3.region,
         "admin_endpoint": url(config.tls.is_used_by_admin(), running.admin_address),
-        "console": running.console_address.map(|address| url(config.tls.is_used(), address)),
+        "console": running.console_address.map(|address| url(config.uses_tls(), address)),
         "directory": config.storage.volumes.first(),
         "pid": std::process::id(),
     });

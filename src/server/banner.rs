@@ -302,7 +302,7 @@ impl StartupBanner {
 /// Returns the schemes of the S3 and the admin listener.
 fn schemes(config: &Config) -> (&'static str, &'static str) {
     let scheme = |uses_tls| if uses_tls { "https" } else { "http" };
-    (scheme(config.tls.is_used()), scheme(config.tls.is_used_by_admin()))
+    (scheme(config.uses_tls()), scheme(config.tls.is_used_by_admin()))
 }
 
 fn copies_on(copies: usize, volumes: usize) -> String {

@@ -45,6 +45,8 @@ fn shared_settings(config: &Config, root: &RootCredentials, store: &Store) -> BT
         (DATABASES, list(store.engines().databases().map(Databases::configured).unwrap_or_default())),
         ("storage.trash", store.trash().default_keep().map_or_else(|| "off".to_owned(), show_duration)),
         ("listen.public_url", optional(config.site.public_url.as_ref().map(|url| &url.text))),
+        ("acme.directory", optional(config.acme().map(|acme| acme.directory).as_ref())),
+        ("acme.names", list(config.acme().map(|acme| acme.names).unwrap_or_default())),
         ("s3.region", s3.region.clone()),
         ("s3.any_region", s3.any_region.to_string()),
         ("s3.domains", list(s3.domains.clone())),

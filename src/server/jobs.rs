@@ -4,17 +4,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Error;
+use super::certificates::CertificateSource;
 use super::events;
 use super::live_settings::LiveSettings;
 use super::reports::ReportEncryptor;
-use super::services::CertificateJob;
 use super::services::Dependency;
 use super::services::DependencyJob;
 use super::sign_in::DirectoryJob;
 use super::task_senders::SenderCheck;
 use holdall_core::config::LiveSetting;
 use holdall_core::sys::disk::has_temporary_directory;
-use holdall_core::tls::ListenerTls;
 use holdall_front::api::admin::HealthJob;
 use holdall_front::api::admin::ReplicationControl;
 use holdall_jobs::jobs::AccessLogJob;
@@ -58,7 +57,7 @@ pub(super) fn start(
     live_settings: &LiveSettings,
     service: &Arc<Service>,
     (store, targets, replication): (&Arc<Store>, &Arc<EventTargets>, &ReplicationControl),
-    tls: Option<Arc<ListenerTls>>,
+    certificates: Option<CertificateSource>,
     heartbeat: Option<HeartbeatJob>,
     health: HealthJob,
     machine: &Machine,
@@ -73,7 +72,6 @@ pub(super) fn start(
     let inventories = inventories.encrypting(Arc::new(ReportEncryptor(Arc::clone(service))));
     let (store_for_jobs, clock) = (Arc::clone(store), Arc::clone(&machine.clock));
     let events = events::jobs(&live_settings.event_limits, targets, service, store, &clock);
-    let certificates = tls.map(|tls| CertificateJob::new(tls, machine));
     let (replication, service) = (replication.clone(), Arc::clone(service));
     let make = move || -> Vec<Box<dyn Job>> {
         let check = |dependency| Box::new(DependencyJob(dependency, Arc::clone(&service))) as Box<dyn Job>;
@@ -92,7 +90,7 @@ pub(super) fn start(
         jobs.extend(service.has_old_server().then(|| check(Dependency::ImportSource)));
         jobs.extend(DirectoryJob::new(&service).map(|job| on_primary(Box::new(job))));
         jobs.extend(events());
-        jobs.extend(certificates.map(|job| Box::new(job) as Box<dyn Job>));
+        jobs.extend(certificates.into_iter().flat_map(|source| source.jobs(&store_for_jobs)));
         let senders = SenderCheck(Arc::clone(&service));
         jobs.push(on_primary(Box::new(replication.job(Arc::clone(&store_for_jobs), service))));
         jobs.extend(recovery_jobs(&store_for_jobs, senders, scrub_interval.clone()));

@@ -14,8 +14,10 @@
 //!
 //! `cli` calls this module.
 
+mod acme;
 mod audit_file;
 pub(crate) mod banner;
+mod certificates;
 mod credentials;
 mod default_buckets;
 pub mod doctor;
@@ -100,8 +102,8 @@ use holdall_store::store;
 use holdall_store::store::Machine;
 use holdall_store::store::Store;
 
+use certificates::CertificateJob;
 use credentials::LoadedCredentials;
-use services::CertificateJob;
 use sockets::Sockets;
 use storage::EngineAccess;
 use storage::OpenedStorage;
@@ -213,7 +215,7 @@ fn start_on(
     config: &Config,
     access: EngineAccess,
     sources: IdentitySources,
-    Sockets { addresses, s3: s3_listener, admin: admin_listener, pages, tls }: Sockets,
+    Sockets { addresses, s3: s3_listener, admin: admin_listener, pages, certificates }: Sockets,
     machine: Machine,
 ) -> Result<(RunningServer, StartupBanner), Error> {
     let (address, admin_address, website_address, console_address) = addresses;
@@ -228,6 +230,12 @@ fn start_on(
     let is_stopping = Arc::new(AtomicBool::new(false));
     let authenticator = admin_authenticator(config, &root, &machine);
     let root = recovery::load_keys(config, (opened, &credential_files), root, (&store, &machine))?;
+    let tls = certificates.as_ref().map(|source| Arc::clone(&source.tls));
+    if let Some(source) = &certificates
+        && let Err(error) = runtime()?.block_on(source.load_stored(&store))
+    {
+        tracing::warn!(%error, "clients cannot connect yet");
+    }
     let heartbeat = engines::announce(config, &store, &root, (address, &machine))?;
     let service = service(config, (root, sources), &store, &machine);
     let mut left_out = config.left_out.clone();
@@ -239,7 +247,8 @@ fn start_on(
     let replication = ReplicationControl::new(&machine.clock);
     let live_settings = LiveSettings::new(config, &machine.metrics);
     let (work, health) = ((&store, &targets, &replication), admin::HealthJob::default());
-    let jobs = jobs::start(&live_settings, &service, work, tls.clone(), heartbeat, health.clone(), &machine)?;
+    let jobs =
+        jobs::start(&live_settings, &service, work, certificates, heartbeat, health.clone(), &machine)?;
     if is_moving {
         opened.close_reads();
     }
@@ -254,7 +263,7 @@ fn start_on(
     let state = admin_state(&store, &is_stopping, authenticator, backend).with_left_out(left_out);
     let state = health.watch(state.with_pipeline(&pipeline));
     let public = pages.start(config, s3_listener, (&pipeline, state.clone()), &machine, tls.as_ref())?;
-    let admin = admin::start(admin_listener, tls.filter(|_| config.tls.admin), state);
+    let admin = admin::start(admin_listener, tls.filter(|_| config.tls.is_used_by_admin()), state);
     let admin = admin.map_err(|error| Error::Listener { which: "admin", address: admin_address, error })?;
     let running = RunningServer {
         address,

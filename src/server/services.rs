@@ -1,4 +1,4 @@
-//! Jobs that check what requests depend on: other servers, and the certificates of the listeners. Operators see a failure in
+//! Jobs that check the other servers that requests depend on. Operators see a failure in
 //! the status before a client meets it.
 
 use std::sync::Arc;
@@ -9,11 +9,6 @@ use holdall_core::client::configured_credentials;
 use holdall_core::client::storage::s3::BucketClient;
 use holdall_core::client::storage::s3::RemoteBucket;
 use holdall_core::config;
-use holdall_core::s3::date;
-use holdall_core::sys::clock::Clock;
-use holdall_core::sys::metrics::Metrics;
-use holdall_core::tls::ListenerTls;
-use holdall_core::tls::Reload;
 use holdall_jobs::jobs::JobControl;
 use holdall_jobs::jobs::worker::Job;
 use holdall_jobs::jobs::worker::Step;
@@ -39,39 +34,6 @@ pub(super) enum Dependency {
     IdentityProviders,
     /// The source of an import answers.
     ImportSource,
-}
-
-/// Lets the listeners use new certificates when their files change, and checks that none of them ends soon.
-pub(super) struct CertificateJob {
-    tls: Arc<ListenerTls>,
-    clock: Arc<dyn Clock>,
-    metrics: Arc<Metrics>,
-}
-
-impl CertificateJob {
-    /// Name of the job.
-    pub(super) const NAME: &'static str = "certificates";
-
-    pub(super) fn new(tls: Arc<ListenerTls>, machine: &Machine) -> Self {
-        Self { tls, clock: Arc::clone(&machine.clock), metrics: Arc::clone(&machine.metrics) }
-    }
-
-    fn check(&self, is_requested: bool) -> Result<(), String> {
-        let reloaded = self.tls.reload();
-        let expiries = self.tls.expiries();
-        let ends = expiries.iter().map(|one| (one.path.display().to_string(), one.valid_until.as_secs()));
-        self.metrics.certificates(&ends.collect::<Vec<_>>());
-        match reloaded.map_err(|error| format!("{error}; the previous certificate stays in use"))? {
-            Reload::Changed => tracing::info!("new connections use the new certificate files"),
-            Reload::Unchanged if is_requested => tracing::info!("the certificate files have not changed"),
-            Reload::Unchanged => {}
-        }
-        let now = self.clock.now();
-        let Some(due) = expiries.iter().find(|one| one.renewal_due <= now) else { return Ok(()) };
-        let tense = if due.valid_until <= now { "expired" } else { "expires" };
-        let (path, date) = (due.path.display(), date::http(due.valid_until));
-        Err(format!("the certificate {path} {tense} on {date}; renew it"))
-    }
 }
 
 /// Returns the archive, if the settings name one. `class` is the storage class of the objects there.
@@ -118,20 +80,5 @@ impl Job for DependencyJob {
             };
             checked.map(|()| Step::Idle).map_err(|reason| Error::Unavailable { reason })
         })
-    }
-}
-
-impl Job for CertificateJob {
-    fn name(&self) -> &'static str {
-        Self::NAME
-    }
-
-    fn pause(&self) -> Duration {
-        PAUSE
-    }
-
-    fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {
-        let checked = self.check(control.take_request());
-        Box::pin(async { checked.map(|()| Step::Idle).map_err(|reason| Error::internal("TLS", reason)) })
     }
 }

@@ -110,6 +110,7 @@ STEPS = [
     clients("events", TEST, load=0.5),
     clients("minio-client", TEST, load=0.5),
     clients("tls", TEST, load=0.5),
+    clients("acme", TEST, suites="bad-days/acme", load=0.5, packages=(FAKETIME, "pebble:pebble")),
     clients("temporary", TEST, suites="temporary/server"),
     clients("openid", TEST, suites="directories/openid", load=0.5),
     part_store("ceph", "HOLDALL_TEST_RADOS", TEST),

@@ -14,6 +14,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
     ("rustls", &["tls/"]),
     ("tokio_rustls", &["tls/", "brokers/amqp.rs"]),
     ("x509_cert", &["tls/"]),
+    ("instant_acme", &["client/acme.rs"]),
     ("async_nats", &["brokers/nats.rs"]),
     ("rskafka", &["brokers/kafka.rs"]),
     ("amqprs", &["brokers/amqp.rs"]),

@@ -36,7 +36,7 @@ pub(super) fn examine(loaded: &Loaded, listening: &[SocketAddr], is_running: boo
         }
     }
     let has_proxy = !listen.trusted_proxies.is_empty();
-    if !listen.address.ip().is_loopback() && !has_proxy && !config.tls.is_used() {
+    if !listen.address.ip().is_loopback() && !has_proxy && !config.uses_tls() {
         found.push(Diagnosis::warning(
             "network",
             format!("clients connect to {} without TLS, so the network can read all objects", listen.address),

@@ -15,6 +15,7 @@
 //!
 //! This module knows nothing about the store, or about the purpose of a request.
 
+pub mod acme;
 mod credentials;
 mod dialer;
 mod error;

@@ -30,7 +30,7 @@ pub(super) fn apply(loaded: &mut Loaded, home: Option<&str>) -> Vec<String> {
     let is_chosen = chosen.is_some();
     let usual = usual_directory(loaded, home);
     let Some((directory, origin)) = chosen.or_else(|| usual.clone().zip(loaded.minio_defaults())) else {
-        let unused = usual.filter(|path| !loaded.config.tls.is_used() && path.join(CERTIFICATE).exists());
+        let unused = usual.filter(|path| !loaded.config.uses_tls() && path.join(CERTIFICATE).exists());
         loaded.warnings.extend(unused.map(|path| {
             let path = path.display();
             format!("the server uses plain HTTP, and not {path}/{CERTIFICATE}; for TLS, set {KEY} to {path}")

@@ -36,6 +36,7 @@ impl Config {
         self.check_engines(&mut problems);
         self.check_temporary(&mut problems);
         problems.extend(self.tls.problems());
+        problems.extend(self.acme_problem());
         problems.extend(self.site.public_url.as_ref().and_then(|url| url.problem(self)));
         let listen = &self.listen;
         if listen.address == listen.admin_address && listen.address.port() != 0 {

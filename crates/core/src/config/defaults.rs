@@ -8,6 +8,8 @@ use super::load;
 use super::loaded::Loaded;
 use super::origin::Origin;
 
+const HTTPS_PORT: u16 = 443;
+
 /// Key of the setting that selects the defaults of MinIO.
 pub(super) const MINIO: &str = "defaults.minio";
 
@@ -50,6 +52,17 @@ pub(super) fn apply(loaded: &mut Loaded) -> Vec<String> {
         problems.extend(load::apply_default(loaded, "listen.address", vec![s3.to_string()], origin));
         let console = all_addresses(free_port(loaded, Console::DEFAULT_ADDRESS.port()));
         problems.extend(load::apply_default(loaded, "console.address", vec![console.to_string()], origin));
+    }
+    if loaded.config.acme().is_some()
+        && let Some(origin) = loaded.origin("listen.public_url").cloned()
+    {
+        let port = loaded.config.site.public_url.as_ref().and_then(|url| url.port()).unwrap_or(HTTPS_PORT);
+        problems.extend(load::apply_default(
+            loaded,
+            "listen.address",
+            vec![all_addresses(port).to_string()],
+            &origin,
+        ));
     }
     // Commands of MinIO give the console the port of the admin listener.
     let of_console = loaded.origin("console.address").filter(|origin| matches!(origin, Origin::Flag(_)));

@@ -355,6 +355,7 @@ fn the_defaults_of_the_table_match_the_code() {
     // The settings of the sign-in, of the site and of WebDAV describe their defaults in words too.
     let has_value = |setting: &&crate::config::Setting| {
         !crate::config::sign_in::is_setting(setting)
+            && !crate::config::acme::ACME.contains(setting)
             && !crate::config::site::SITE.contains(setting)
             && !crate::config::webdav::WEBDAV.contains(setting)
     };

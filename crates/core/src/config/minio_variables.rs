@@ -182,7 +182,7 @@ pub(super) fn unmet_demands(loaded: &mut Loaded, variables: &[(String, String)])
             .is_some_and(|text| words.contains(&unquoted(text).to_ascii_lowercase().as_str()))
     };
     let mut unmet = Vec::new();
-    if is(SCHEME, &["https"]) && !loaded.config.tls.is_used() {
+    if is(SCHEME, &["https"]) && !loaded.config.uses_tls() {
         unmet.push(format!(
             "{SCHEME} is https, but there is no certificate; name its directory with --certs-dir"
         ));

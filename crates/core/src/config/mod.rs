@@ -9,6 +9,7 @@
 //! `cli` loads the settings, and every module reads the struct of its topic. A [`Config`] does not change while the server
 //! runs. The few settings with [`Setting::is_live`] are loaded again after SIGHUP; their users have a [`LiveSetting`].
 
+pub mod acme;
 mod archive;
 mod audit;
 mod braces;
@@ -209,6 +210,8 @@ pub struct Config {
     pub cors_origins: Vec<String>,
     /// The console as a public site, and its mail server.
     pub site: site::GivenSite,
+    /// Certificates by ACME.
+    pub acme: acme::GivenAcme,
     /// The listener for WebDAV and sync clients.
     pub webdav: WebDavSettings,
     /// The directory and the identity providers.
@@ -255,6 +258,7 @@ impl Config {
             address_file: None,
             cors_origins: Vec::new(),
             site: site::GivenSite::default(),
+            acme: acme::GivenAcme::default(),
             webdav: WebDavSettings::default(),
             sign_in: SignInSettings::default(),
             outgoing: OutgoingFiles::default(),

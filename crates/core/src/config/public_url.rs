@@ -25,16 +25,17 @@ impl PublicUrl {
             .rsplit_once(':')
             .filter(|(_, port)| !port.starts_with('+') && port.parse::<u16>().is_ok_and(|port| port > 0));
         let host = with_port.map_or(authority, |(host, _)| host).to_owned();
-        let is_label = |label: &str| {
-            !label.is_empty()
-                && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
-        };
         let is_host = match host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
             // Browsers send only the canonical form.
             Some(address) => address.parse::<Ipv6Addr>().is_ok_and(|parsed| parsed.to_string() == address),
-            None => host.len() <= HOST_BYTES_MAX && host.split('.').all(is_label),
+            None => is_host_name(&host),
         };
         is_host.then_some(Self { text, host })
+    }
+
+    /// Returns the port, if the URL names one.
+    pub(super) fn port(&self) -> Option<u16> {
+        self.text.trim_end_matches('/').rsplit_once(':')?.1.parse().ok()
     }
 
     /// Returns the reason why the site cannot work with the other settings, and the remedy.
@@ -42,9 +43,6 @@ impl PublicUrl {
         let (host, domains) = (&self.host, &config.s3.domains);
         let is_direct = config.listen.trusted_proxies.is_empty();
         let problem = match (self.text.starts_with("https:"), config.tls.is_used()) {
-            (true, false) if is_direct => {
-                "has https; set tls.certificate, or listen.trusted_proxies for a proxy that adds TLS"
-            }
             (false, true) if is_direct => "has http, but the listener uses TLS; write https",
             _ if !domains.contains(host)
                 && domains.iter().any(|domain| host.ends_with(&format!(".{domain}"))) =>
@@ -55,6 +53,13 @@ impl PublicUrl {
         };
         Some(format!("listen.public_url {problem}"))
     }
+}
+
+pub(super) fn is_host_name(host: &str) -> bool {
+    let is_label = |label: &str| {
+        !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+    };
+    host.len() <= HOST_BYTES_MAX && host.split('.').all(is_label)
 }
 
 impl Config {

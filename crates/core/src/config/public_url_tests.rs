@@ -38,7 +38,6 @@ fn a_site_that_cannot_work_is_refused() {
     let mut config = Config::defaults(&Machine::observe());
     config.s3.domains = vec!["s3.test".to_owned()];
     let problem = |text| parse(text).unwrap().problem(&config);
-    assert!(problem("https://files.test").unwrap().contains("tls.certificate"));
     assert!(problem("http://files.s3.test").unwrap().contains("s3.domains"));
     assert_eq!((problem("http://files.test"), problem("http://s3.test")), (None, None));
 }

@@ -11,6 +11,7 @@ use tokio_rustls::TlsAcceptor;
 
 use super::ListenerTls;
 use super::Socket;
+use super::issued::CHALLENGE_PROTOCOL;
 use crate::sys::timer;
 
 /// First byte of every TLS connection: the record type of a handshake (RFC 8446 section 5.1).
@@ -66,6 +67,10 @@ async fn handshake(tls: &ListenerTls, is_admin: bool, mut stream: TcpStream) -> 
         }
     }
     match TlsAcceptor::from(tls.config(is_admin)).accept(stream).into_fallible().await {
+        Ok(stream) if stream.get_ref().1.alpn_protocol() == Some(CHALLENGE_PROTOCOL) => {
+            close(stream.into_inner().0).await;
+            Err(io::Error::other("the connection was only for an ACME challenge"))
+        }
         Ok(stream) => Ok(Socket::Tls(Box::new(stream.into()))),
         Err((error, stream)) => {
             close(stream).await;

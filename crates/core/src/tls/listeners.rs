@@ -18,6 +18,8 @@ use sha2::Digest as _;
 
 use super::Error;
 use super::certificate::LoadedCertificate;
+use super::issued::CHALLENGE_PROTOCOL;
+use super::issued::IssuedCertificates;
 use super::pem::PemFile;
 use super::provider;
 use crate::base::Sha256Digest;
@@ -35,6 +37,8 @@ const RENEWAL_PART: u32 = 5;
 pub struct ListenerTls {
     settings: Tls,
     loaded: RwLock<Loaded>,
+    /// Takes the place of the files.
+    issued: Option<Arc<IssuedCertificates>>,
 }
 
 struct Loaded {
@@ -75,8 +79,16 @@ impl ListenerTls {
         if settings.certificates.is_empty() {
             return Ok(None);
         }
-        let loaded = Files::read(settings)?.load()?;
-        Ok(Some(Arc::new(Self { settings: settings.clone(), loaded: RwLock::new(loaded) })))
+        let loaded = Files::read(settings)?.load(None)?;
+        Ok(Some(Arc::new(Self { settings: settings.clone(), loaded: RwLock::new(loaded), issued: None })))
+    }
+
+    /// Returns the TLS of a site that gets its certificates by ACME, and the place for them.
+    #[doc(hidden)]
+    pub fn with_acme(site: String) -> Result<(Arc<Self>, Arc<IssuedCertificates>), Error> {
+        let (settings, issued) = (Tls::default(), Arc::new(IssuedCertificates::new(site)));
+        let loaded = RwLock::new(Files::read(&settings)?.load(Some(&issued))?);
+        Ok((Arc::new(Self { settings, loaded, issued: Some(Arc::clone(&issued)) }), issued))
     }
 
     /// Uses the files for new connections if they have changed.
@@ -88,14 +100,14 @@ impl ListenerTls {
         if files.digest() == self.loaded.read().files {
             return Ok(Reload::Unchanged);
         }
-        let loaded = files.load()?;
+        let loaded = files.load(self.issued.as_ref())?;
         *self.loaded.write() = loaded;
         Ok(Reload::Changed)
     }
 
     /// Returns when the certificates in use end.
     pub fn expiries(&self) -> Vec<CertificateExpiry> {
-        self.loaded.read().expiries.clone()
+        self.issued.as_ref().map_or_else(|| self.loaded.read().expiries.clone(), |issued| issued.expiries())
     }
 
     pub(super) fn config(&self, is_admin: bool) -> Arc<ServerConfig> {
@@ -133,7 +145,7 @@ impl Files {
         hasher.finalize().into()
     }
 
-    fn load(&self) -> Result<Loaded, Error> {
+    fn load(&self, issued: Option<&Arc<IssuedCertificates>>) -> Result<Loaded, Error> {
         let provider = provider();
         let mut certificates = Vec::new();
         for (certificate, key) in &self.pairs {
@@ -146,7 +158,10 @@ impl Files {
             }
         }
         let keys = certificates.iter().map(|certificate| Arc::clone(&certificate.key)).collect();
-        let resolver: Arc<dyn ResolvesServerCert> = Arc::new(CertificateByName(keys));
+        let resolver: Arc<dyn ResolvesServerCert> = match issued {
+            Some(issued) => Arc::<IssuedCertificates>::clone(issued),
+            None => Arc::new(CertificateByName(keys)),
+        };
         let config = |client_ca: Option<&PemFile>| -> Result<Arc<ServerConfig>, Error> {
             let config = ServerConfig::builder_with_provider(Arc::clone(&provider));
             let config = config.with_safe_default_protocol_versions()?;
@@ -163,6 +178,7 @@ impl Files {
             };
             let mut config = config.with_cert_resolver(Arc::clone(&resolver));
             config.alpn_protocols = vec![b"http/1.1".to_vec()];
+            config.alpn_protocols.extend(issued.map(|_| CHALLENGE_PROTOCOL.to_vec()));
             // Each load has new ticket keys. So a client whose CA was removed cannot resume a session.
             config.ticketer = rustls::crypto::ring::Ticketer::new()?;
             Ok(Arc::new(config))
@@ -186,7 +202,7 @@ pub(super) fn roots(file: &PemFile) -> Result<RootCertStore, Error> {
     Ok(roots)
 }
 
-fn expiry(certificate: &LoadedCertificate) -> CertificateExpiry {
+pub(super) fn expiry(certificate: &LoadedCertificate) -> CertificateExpiry {
     let LoadedCertificate { path, valid_from, valid_until, .. } = certificate;
     let before = RENEWAL_TIME.min(valid_until.since(*valid_from) / RENEWAL_PART);
     let renewal_due = valid_until.as_millis().saturating_sub(before.as_millis() as u64);
@@ -214,7 +230,7 @@ impl ResolvesServerCert for CertificateByName {
     }
 }
 
-fn is_valid_for(key: &CertifiedKey, name: &ServerName<'_>) -> bool {
+pub(super) fn is_valid_for(key: &CertifiedKey, name: &ServerName<'_>) -> bool {
     let certificate = key.end_entity_cert().and_then(ParsedCertificate::try_from);
     certificate.is_ok_and(|certificate| verify_server_name(&certificate, name).is_ok())
 }

@@ -18,6 +18,7 @@ mod database;
 mod error;
 #[cfg(feature = "testing")]
 pub mod fuzzing;
+mod issued;
 mod listeners;
 mod pem;
 mod private_key;
@@ -38,6 +39,8 @@ pub use database::DatabaseIdentity;
 pub use database::DatabaseTls;
 pub use database::DatabaseTrust;
 pub use error::Error;
+pub use issued::IssuedCertificate;
+pub use issued::IssuedCertificates;
 pub use listeners::CertificateExpiry;
 pub use listeners::ListenerTls;
 pub use listeners::Reload;

@@ -23,6 +23,7 @@ pub(crate) mod blobs;
 mod bucket_cache;
 pub mod bucket_index;
 mod buckets;
+pub mod certificates;
 pub(crate) mod change;
 mod charges;
 mod chunked_uploads;

@@ -4,6 +4,7 @@ mod background;
 mod machine;
 mod service;
 
+use super::acme::ACME;
 use super::ldap::LDAP;
 use super::openid::OPENID;
 use super::outgoing::OUTGOING;
@@ -13,7 +14,7 @@ use super::site::SITE;
 use super::temporary::TEMPORARY;
 use super::webdav::WEBDAV;
 
-const TABLES: [&[Setting]; 9] = [
+const TABLES: [&[Setting]; 10] = [
     machine::MACHINE,
     service::SERVICE,
     background::BACKGROUND,
@@ -21,6 +22,7 @@ const TABLES: [&[Setting]; 9] = [
     &LDAP,
     &OPENID,
     &SITE,
+    &ACME,
     &WEBDAV,
     &TEMPORARY,
 ];
@@ -32,6 +34,7 @@ const COUNT: usize = machine::MACHINE.len()
     + LDAP.len()
     + OPENID.len()
     + SITE.len()
+    + ACME.len()
     + WEBDAV.len()
     + TEMPORARY.len();
 

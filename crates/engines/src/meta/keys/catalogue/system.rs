@@ -48,6 +48,10 @@ system_rows! {
     AppGrant            "app-grant/"               AppGrant          Deployment   Nothing Local   Local   Local   Stays  No    [];
     MasterKey           "master-key"               Cursor            Deployment   Nothing Copied  Copied  Local   Varies No    [];
 
+    // A standby gets the certificates of its primary, and places orders of its own.
+    Certificate         "acme/certificate/"        Cursor            Deployment   Nothing Copied  Copied  Copied  Goes   No    [];
+    CertificateOrder    "acme/order/"              Cursor            Deployment   Nothing Copied  Local   Local   Goes   No    [];
+
     // The trash and the file layer.
     TrashHorizon        "trash/horizon/"           TrashSince        Bucket       Nothing Copied  Copied  Merged  Stays  No    ["version:trash"];
     TrashedBucket       "trash/bucket/"            TrashedBucket     Deployment   Nothing Copied  Copied  Merged  Stays  No    ["version:trash"];

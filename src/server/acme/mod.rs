@@ -1,0 +1,69 @@
+//! Certificates by ACME. One server of a site orders them, and all servers read them and the challenges from rows.
+//!
+//! ```text
+//!   job acme ─▶ challenge, then certificate ─▶ rows ─▶ job certificates of each server ─▶ listeners ◀─ authority, clients
+//! ```
+
+mod job;
+mod schedule;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use holdall_core::config::acme::AcmeSettings;
+use holdall_core::tls::IssuedCertificate;
+use holdall_core::tls::IssuedCertificates;
+use holdall_store::store::Error;
+use holdall_store::store::Store;
+use holdall_store::store::certificates::CertificateRows;
+use holdall_store::store::certificates::OrderHistory;
+use holdall_store::store::certificates::StoredCertificate;
+
+pub(super) use job::AcmeJob;
+
+/// Time between two reads of the rows.
+pub(super) const LOAD_INTERVAL: Duration = Duration::from_secs(2);
+
+/// The names of a server, and what its listeners present for them.
+#[derive(Clone)]
+pub(super) struct AcmeSite {
+    pub(super) settings: AcmeSettings,
+    pub(super) served: Arc<IssuedCertificates>,
+}
+
+/// The rows of one name.
+struct NameState {
+    orders: OrderHistory,
+    published: Option<StoredCertificate>,
+    /// The certificate that expires last. One of another authority is used only until the configured one has issued one.
+    current: Option<(StoredCertificate, IssuedCertificate)>,
+}
+
+impl AcmeSite {
+    /// Gives the listeners the stored certificates and challenges. Fails if a name has no certificate.
+    pub(super) async fn load(&self, store: &Store) -> Result<(), Error> {
+        let mut outcome = Ok(());
+        for name in &self.settings.names {
+            let missing =
+                || Error::internal("ACME", format!("{name} has no certificate yet; the job acme obtains it"));
+            let loaded = self.load_name(CertificateRows { store, name }).await;
+            outcome = outcome.and(loaded.and_then(|state| state.current.map(drop).ok_or_else(missing)));
+        }
+        outcome
+    }
+
+    async fn load_name(&self, rows: CertificateRows<'_>) -> Result<NameState, Error> {
+        let (published, orders) = (rows.published().await?, rows.orders().await?);
+        let parse = |stored: &StoredCertificate| {
+            Some((stored.clone(), IssuedCertificate::parse(rows.name, &stored.pem).ok()?))
+        };
+        let current =
+            published.iter().chain(&orders.certificate).filter_map(parse).max_by_key(|(stored, parsed)| {
+                (stored.directory == self.settings.directory, parsed.expiry.valid_until)
+            });
+        let served =
+            self.served.set(rows.name, current.as_ref().map(|(_, parsed)| parsed.clone()), orders.challenge);
+        served.map_err(|error| Error::internal("ACME", error.to_string()))?;
+        Ok(NameState { orders, published, current })
+    }
+}
