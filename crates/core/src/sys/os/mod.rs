@@ -4,12 +4,19 @@
 mod linux;
 #[cfg(not(target_os = "linux"))]
 mod portable;
+#[cfg(target_os = "linux")]
+mod sandbox;
 
 #[cfg(target_os = "linux")]
 use linux as system;
 #[cfg(not(target_os = "linux"))]
 use portable as system;
+#[cfg(not(target_os = "linux"))]
+use portable as sandbox;
 
+pub use sandbox::check_sandbox;
+pub use sandbox::exec_in_sandbox;
+pub use sandbox::memory_file;
 pub(super) use system::DIRECT_IO;
 pub(super) use system::abstract_address;
 pub use system::acknowledge_at_once;

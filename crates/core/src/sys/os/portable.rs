@@ -74,3 +74,22 @@ pub fn acknowledge_at_once(_socket: impl AsFd) -> io::Result<()> {
 pub fn discard_received(socket: impl AsFd, spare: &mut [u8]) -> io::Result<usize> {
     Ok(rustix::net::recv(socket, spare, RecvFlags::empty())?.1)
 }
+
+/// Fails, because only the sandbox needs such a file.
+pub fn memory_file() -> io::Result<File> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
+/// Fails, because there is no sandbox.
+pub fn check_sandbox() -> io::Result<()> {
+    Err(io::Error::new(io::ErrorKind::Unsupported, "Landlock is not available"))
+}
+
+/// Fails without starting the program.
+pub fn exec_in_sandbox(
+    _: &mut std::process::Command,
+    _: u64,
+    _: u64,
+) -> io::Result<std::convert::Infallible> {
+    Err(io::ErrorKind::Unsupported.into())
+}
