@@ -1,9 +1,6 @@
-//! The child process that makes one thumbnail, and the server's side of it.
+//! The server's side of the child processes that make a thumbnail.
 
 use std::io;
-use std::io::BufRead as _;
-use std::io::Read as _;
-use std::io::Write;
 use std::process::Child;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -11,15 +8,19 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::Stream;
 use futures_util::StreamExt as _;
-use serde::Deserialize;
-use serde::Serialize;
+use futures_util::stream;
+use tokio::io::AsyncBufReadExt as _;
 use tokio::io::AsyncReadExt as _;
 use tokio::io::AsyncWriteExt as _;
+use tokio::io::BufReader;
 use tokio::net::unix::pipe;
 
 use super::FILE_BYTES_MAX;
 use super::ThumbnailSize;
-use super::render::render;
+use super::program::Converter;
+use super::program::SIGNATURE_BYTES;
+use super::task::ThumbnailTask;
+pub use super::task::serve;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::sys::confine;
@@ -28,27 +29,31 @@ use crate::sys::timer;
 /// Name of the hidden subcommand that calls [`serve`].
 pub const SUBCOMMAND: &str = "thumbnail-child";
 
-/// Children that run at the same time.
-pub const PROCESSES: u32 = 2;
-
-/// CPU time of a child in seconds.
-const CPU_SECONDS: u64 = 15;
-
-/// Time for reading the file and making its thumbnail.
+/// Time for reading the file, and again for making its thumbnail.
 const TIME_MAX: Duration = Duration::from_secs(60);
 
 /// Largest answer of a child in bytes.
 const ANSWER_BYTES_MAX: u64 = 8 << 20;
 
-/// Memory limit of a child in bytes.
-static MEMORY_BYTES: OnceLock<u64> = OnceLock::new();
+/// Largest PNG of a program in bytes: 2,048 by 2,048 pixels of 8 bytes, and their framing.
+const CONVERTED_BYTES_MAX: u64 = 33 << 20;
 
-/// The first line of a child's input.
-#[derive(Serialize, Deserialize)]
-struct ThumbnailTask {
-    size: ThumbnailSize,
-    file_bytes: u64,
-    memory_bytes: u64,
+/// Memory of the machine in bytes.
+static MACHINE_BYTES: OnceLock<u64> = OnceLock::new();
+
+/// A reason why there is no thumbnail.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ThumbnailError {
+    #[error("the file is damaged, has an unknown format or exceeds a limit")]
+    BadFile,
+    #[error("the program {0} is not installed")]
+    NoProgram(&'static str),
+    #[error("programs run only in a sandbox, and {0}")]
+    NoSandbox(String),
+    #[error("the file cannot be read")]
+    Storage(Error),
+    #[error(transparent)]
+    Process(#[from] io::Error),
 }
 
 /// A child that ends when the request ends.
@@ -61,62 +66,143 @@ impl Drop for RunningChild {
     }
 }
 
-/// Allows thumbnails, with a quarter of the machine's memory for all children. The running program must have [`SUBCOMMAND`].
-pub fn enable(machine_memory_bytes: u64) {
-    MEMORY_BYTES.get_or_init(|| (machine_memory_bytes / 4 / u64::from(PROCESSES)).clamp(96 << 20, 768 << 20));
+/// A child with its standard output.
+struct AnsweringChild {
+    _process: RunningChild,
+    output: BufReader<pipe::Receiver>,
 }
 
-/// Returns the thumbnail of a file, or `None` if the file is no picture or exceeds a limit.
-pub async fn run(
-    file: impl Stream<Item = Result<Bytes, Error>> + Unpin,
+/// Allows thumbnails, with a quarter of the machine's memory for all children. The running program must have [`SUBCOMMAND`].
+pub fn enable(machine_memory_bytes: u64) {
+    MACHINE_BYTES.get_or_init(|| machine_memory_bytes);
+}
+
+/// Returns how many thumbnails can be made at the same time. On a small machine, one photo or film needs the whole quarter.
+pub fn at_once() -> u32 {
+    if MACHINE_BYTES.get().is_some_and(|&bytes| bytes < 3 << 30) { 1 } else { 2 }
+}
+
+/// Returns the thumbnail of a file, or `None` if another attempt would fail too. `reopen` returns the file from an offset on.
+pub async fn run<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
+    file: S,
+    reopen: impl AsyncFnOnce(u64) -> Result<S, Error>,
     file_bytes: u64,
     size: ThumbnailSize,
 ) -> Result<Option<Vec<u8>>, Error> {
-    let Some(&memory_bytes) = MEMORY_BYTES.get() else {
+    let Some(&machine_bytes) = MACHINE_BYTES.get() else {
         // The program of the unit tests has no subcommands.
         #[cfg(any(test, feature = "testing"))]
-        return Ok(render(&file.map(Result::unwrap_or_default).collect::<Vec<_>>().await.concat(), size));
+        return Ok(super::render::render(
+            &file.map(Result::unwrap_or_default).collect::<Vec<_>>().await.concat(),
+            size,
+        ));
         #[cfg(not(any(test, feature = "testing")))]
         return Err(Error::with(ErrorCode::NotImplemented, "This program cannot make thumbnails."));
     };
-    let task = ThumbnailTask { size, file_bytes, memory_bytes };
-    let answer = timer::timeout(TIME_MAX, exchange(file, &task)).await.map_err(io::Error::from).flatten();
-    answer.unwrap_or_else(|error| {
-        tracing::error!(%error, "the process for a thumbnail has failed");
-        Err(Error::new(ErrorCode::ServiceUnavailable))
-    })
-}
-
-/// Passes the file to a new child. The inner error is one of the file.
-async fn exchange(
-    mut file: impl Stream<Item = Result<Bytes, Error>> + Unpin,
-    task: &ThumbnailTask,
-) -> io::Result<Result<Option<Vec<u8>>, Error>> {
-    let mut child = RunningChild(confine::start_child(SUBCOMMAND)?);
-    let (input, output) = child.0.stdin.take().zip(child.0.stdout.take()).ok_or(io::ErrorKind::BrokenPipe)?;
-    let mut input = pipe::Sender::from_owned_fd(input.into())?;
-    input.write_all((serde_json::to_string(task)? + "\n").as_bytes()).await?;
-    while let Some(bytes) = file.next().await {
-        match bytes {
-            Ok(bytes) => input.write_all(&bytes).await?,
-            Err(error) => return Ok(Err(error)),
+    let memory_bytes = (machine_bytes / 4 / u64::from(at_once())).clamp(128 << 20, 768 << 20);
+    match make(file, reopen, ThumbnailTask { size, file_bytes, memory_bytes, program: None }).await {
+        Ok(jpeg) => Ok(Some(jpeg)),
+        Err(ThumbnailError::BadFile | ThumbnailError::NoProgram(_)) => Ok(None),
+        Err(error @ ThumbnailError::NoSandbox(_)) => {
+            static WARNING: std::sync::Once = std::sync::Once::new();
+            WARNING.call_once(|| tracing::warn!(%error, "HEIC, AVIF, TIFF and films get no thumbnails"));
+            Ok(None)
+        }
+        Err(ThumbnailError::Storage(error)) => Err(error),
+        Err(ThumbnailError::Process(error)) => {
+            tracing::error!(%error, "the process for a thumbnail has failed");
+            Err(Error::new(ErrorCode::ServiceUnavailable))
         }
     }
-    drop(input);
-    let mut jpeg = Vec::new();
-    pipe::Receiver::from_owned_fd(output.into())?.take(ANSWER_BYTES_MAX).read_to_end(&mut jpeg).await?;
-    // A child that has died at a limit has not written the marker that ends a JPEG.
-    Ok(Ok(jpeg.ends_with(&[0xff, 0xd9]).then_some(jpeg)))
 }
 
-/// Makes the thumbnail of the file on standard input in this process, which is the child. `output` leads to the server.
-pub fn serve(mut output: impl Write) -> io::Result<()> {
-    let (mut input, mut line) = (io::stdin().lock(), String::new());
-    input.read_line(&mut line)?;
-    let task: ThumbnailTask = serde_json::from_str(&line)?;
-    let mut file = Vec::with_capacity(task.file_bytes.min(FILE_BYTES_MAX) as usize);
-    input.take(FILE_BYTES_MAX).read_to_end(&mut file)?;
-    confine::limit_this_process(task.memory_bytes, CPU_SECONDS)?;
-    output.write_all(&render(&file, task.size).unwrap_or_default())?;
-    output.flush()
+/// Makes a thumbnail. Slow storage is no fault of the file, but a slow decoder is.
+pub(super) async fn make<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
+    file: S,
+    reopen: impl AsyncFnOnce(u64) -> Result<S, Error>,
+    mut task: ThumbnailTask,
+) -> Result<Vec<u8>, ThumbnailError> {
+    let child =
+        timer::timeout(TIME_MAX, deliver(file, reopen, &mut task)).await.map_err(io::Error::from)??;
+    timer::timeout(TIME_MAX, answer(child, task)).await.map_err(|_| ThumbnailError::BadFile)?
+}
+
+/// Selects the program of the task, and passes the file to a new child.
+async fn deliver<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
+    mut file: S,
+    reopen: impl AsyncFnOnce(u64) -> Result<S, Error>,
+    task: &mut ThumbnailTask,
+) -> Result<AnsweringChild, ThumbnailError> {
+    let mut head = Vec::new();
+    while (head.len() as u64) < task.file_bytes.min(SIGNATURE_BYTES as u64) {
+        head.extend_from_slice(&next_bytes(&mut file).await?);
+    }
+    if let Some(converter) = Converter::for_file(&head) {
+        task.program =
+            Some((converter, converter.find().ok_or(ThumbnailError::NoProgram(converter.name()))?));
+    }
+    if task.input_bytes() > FILE_BYTES_MAX {
+        return Err(ThumbnailError::BadFile);
+    }
+    let (child, mut input) = start(task).await?;
+    let gap = task.gap();
+    send(stream::iter([Ok(head.into())]).chain(file), gap.start, &mut input).await?;
+    if !gap.is_empty() {
+        let end = reopen(gap.end).await.map_err(ThumbnailError::Storage)?;
+        send(end, task.file_bytes - gap.end, &mut input).await?;
+    }
+    Ok(child)
+}
+
+async fn next_bytes(
+    file: &mut (impl Stream<Item = Result<Bytes, Error>> + Unpin),
+) -> Result<Bytes, ThumbnailError> {
+    file.next().await.ok_or(io::Error::from(io::ErrorKind::UnexpectedEof))?.map_err(ThumbnailError::Storage)
+}
+
+/// Writes the first `length` bytes of a file, and closes it.
+async fn send(
+    mut file: impl Stream<Item = Result<Bytes, Error>> + Unpin,
+    mut length: u64,
+    input: &mut pipe::Sender,
+) -> Result<(), ThumbnailError> {
+    while length > 0 {
+        let mut bytes = next_bytes(&mut file).await?;
+        bytes.truncate(length as usize);
+        input.write_all(&bytes).await?;
+        length -= bytes.len() as u64;
+    }
+    Ok(())
+}
+
+/// Returns a child that waits for its file, and its standard input.
+async fn start(task: &ThumbnailTask) -> Result<(AnsweringChild, pipe::Sender), ThumbnailError> {
+    let mut process = RunningChild(confine::start_child(SUBCOMMAND)?);
+    let pipes = process.0.stdin.take().zip(process.0.stdout.take());
+    let (input, output) = pipes.ok_or(io::Error::from(io::ErrorKind::BrokenPipe))?;
+    let mut input = pipe::Sender::from_owned_fd(input.into())?;
+    let mut output = BufReader::new(pipe::Receiver::from_owned_fd(output.into())?);
+    input.write_all((serde_json::to_string(task).map_err(io::Error::from)? + "\n").as_bytes()).await?;
+    if task.program.is_some() {
+        // A filter of the service manager can kill the child for its attempt.
+        let line = (&mut output).lines().next_line().await?;
+        let refusal = line.unwrap_or_else(|| "the attempt to create one has ended the process".to_owned());
+        if !refusal.is_empty() {
+            return Err(ThumbnailError::NoSandbox(refusal));
+        }
+    }
+    Ok((AnsweringChild { _process: process, output }, input))
+}
+
+/// Waits for the JPEG. The output of a program goes through a second child, so only its pixels can reach a client.
+async fn answer(mut child: AnsweringChild, task: ThumbnailTask) -> Result<Vec<u8>, ThumbnailError> {
+    if task.program.is_some() {
+        let (second, mut input) = start(&ThumbnailTask { file_bytes: 0, program: None, ..task }).await?;
+        tokio::io::copy_buf(&mut (&mut child.output).take(CONVERTED_BYTES_MAX), &mut input).await?;
+        child = second;
+    }
+    let mut jpeg = Vec::new();
+    (&mut child.output).take(ANSWER_BYTES_MAX).read_to_end(&mut jpeg).await?;
+    // A child that has died at a limit has not written the marker that ends a JPEG.
+    jpeg.ends_with(&[0xff, 0xd9]).then_some(jpeg).ok_or(ThumbnailError::BadFile)
 }

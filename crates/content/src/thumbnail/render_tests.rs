@@ -1,6 +1,7 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
-use image::ImageFormat;
+use image::ImageEncoder as _;
+use image::RgbImage;
 use image::RgbaImage;
 
 use super::*;
@@ -56,5 +57,35 @@ fn damaged_and_huge_pictures_have_no_thumbnail() {
     huge[6..10].copy_from_slice(&[0x28, 0x23, 0x28, 0x23]);
     for file in [&b""[..], b"<svg/>", &png[..png.len() / 2], &huge] {
         assert_eq!(render(file, ThumbnailSize::Small), None);
+    }
+}
+
+/// Returns the colours in the thumbnails of a JPEG and a PNG of one pixel.
+fn colours_with(profile: &[u8], pixel: &[u8]) -> [[u8; 3]; 2] {
+    fn write(mut encoder: impl image::ImageEncoder, profile: &[u8], pixel: &[u8]) {
+        let kind = if pixel.len() == 1 { image::ColorType::L8 } else { image::ColorType::Rgb8 };
+        encoder.set_icc_profile(profile.to_vec()).unwrap();
+        encoder.write_image(pixel, 1, 1, kind.into()).unwrap();
+    }
+    let (mut jpeg, mut png) = (Vec::new(), Vec::new());
+    write(JpegEncoder::new_with_quality(&mut jpeg, 100), profile, pixel);
+    write(image::codecs::png::PngEncoder::new(&mut png), profile, pixel);
+    [jpeg, png].map(|file| small(&file).get_pixel(0, 0).0)
+}
+
+#[test]
+fn profiles_are_applied_unless_they_are_damaged_or_do_not_fit() {
+    let wide = ColorProfile::new_display_p3().encode().unwrap();
+    let linear = ColorProfile::new_gray_with_gamma(1.0).encode().unwrap();
+    for (profile, pixel, expected) in [
+        (&wide[..], &[200, 100, 50][..], [215, 93, 31]),
+        (&linear, &[128], [188; 3]),
+        (&wide[..100], &[200, 100, 50], [200, 100, 50]),
+        (&linear, &[200, 100, 50], [200, 100, 50]),
+    ] {
+        for colour in colours_with(profile, pixel) {
+            let is_near = colour.iter().zip(expected).all(|(got, wanted)| got.abs_diff(wanted) <= 4);
+            assert!(is_near, "{colour:?} instead of {expected:?}");
+        }
     }
 }

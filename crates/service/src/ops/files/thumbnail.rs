@@ -25,23 +25,17 @@ use crate::s3::condition::Conditions;
 use crate::s3::name::BucketName;
 use crate::s3::operation::Operation;
 use crate::store::ObjectReader;
+use crate::store::OpenError;
 use crate::store::budget::Budget;
 use crate::store::budget::BudgetLimits;
-use crate::thumbnail::FILE_BYTES_MAX;
 use crate::thumbnail::ThumbnailSize;
 use crate::thumbnail::child;
 
 /// Memory for small thumbnails in bytes: about 2,000 of photos.
 const CACHE_BYTES: u64 = 32 << 20;
 
-/// Limits of the child processes.
-const CHILDREN: BudgetLimits = BudgetLimits {
-    total: child::PROCESSES,
-    share: child::PROCESSES,
-    requests: 64,
-    wait: Duration::from_secs(30),
-    refusal: "Too many thumbnails are being made. Try again.",
-};
+/// Part of every tag. A new number makes browsers replace the thumbnails of earlier releases.
+const RENDERING: u8 = 2;
 
 /// State of the thumbnails of a server.
 pub(in crate::ops) struct Thumbnails {
@@ -63,7 +57,13 @@ impl Thumbnails {
     pub(in crate::ops) fn new() -> Self {
         Self {
             cache: Cache::with_weighter(2000, CACHE_BYTES, ThumbnailWeight),
-            children: Budget::new(CHILDREN),
+            children: Budget::new(BudgetLimits {
+                total: child::at_once(),
+                share: child::at_once(),
+                requests: 64,
+                wait: Duration::from_secs(30),
+                refusal: "Too many thumbnails are being made. Try again.",
+            }),
         }
     }
 }
@@ -85,7 +85,7 @@ impl Service {
         context: &RequestContext<'_>,
         request: &ThumbnailRequest<'_>,
     ) -> Result<(String, Option<Bytes>), Error> {
-        let (tag, ..) = self.open_picture(context, request).await?;
+        let (tag, ..) = self.open_picture(context, request, get::Selection::Whole).await?;
         if request.known.contains(&tag) {
             return Ok((tag, None));
         }
@@ -95,7 +95,7 @@ impl Service {
         };
         match jpeg.is_empty() {
             true => Err(invalid(
-                "The file is no JPEG, PNG, GIF, WebP or BMP picture, is damaged, or has too many pixels.",
+                "The file is no picture or film that this server can read, is damaged, or is too large.",
             )),
             false => Ok((tag, Some(jpeg))),
         }
@@ -108,12 +108,21 @@ impl Service {
     ) -> Result<(String, Bytes), Error> {
         let _turn = self.thumbnails.children.reserve(&context.budget_holder(), 1).await?;
         // A waiting request holds no file open.
-        let (tag, file_bytes, mut reader) = self.open_picture(context, request).await?;
+        let (tag, file_bytes, reader) = self.open_picture(context, request, get::Selection::Whole).await?;
         if let Some(jpeg) = self.thumbnails.cache.get(&tag) {
             return Ok((tag, jpeg));
         }
-        let file = stream::poll_fn(|task| reader.poll_next(task).map_err(Error::from));
-        let jpeg = child::run(file, file_bytes, request.size).await?.unwrap_or_default();
+        let content = |mut reader: ObjectReader| {
+            stream::poll_fn(move |task| reader.poll_next(task).map_err(Error::from))
+        };
+        let reopen = async |offset| {
+            let rest = get::Selection::Range(format!("bytes={offset}-"));
+            let (current, _, reader) = self.open_picture(context, request, rest).await?;
+            if current == tag { Ok(content(reader)) } else { Err(OpenError::Changed.into()) }
+        };
+        let jpeg = Box::pin(child::run(content(reader), reopen, file_bytes, request.size))
+            .await?
+            .unwrap_or_default();
         let jpeg = Bytes::from(jpeg.into_boxed_slice());
         if request.size == ThumbnailSize::Small || jpeg.is_empty() {
             self.thumbnails.cache.insert(tag.clone(), jpeg.clone());
@@ -126,6 +135,7 @@ impl Service {
         &self,
         context: &RequestContext<'_>,
         request: &ThumbnailRequest<'_>,
+        selection: get::Selection,
     ) -> Result<(String, u64, ObjectReader), Error> {
         let name = ObjectRef { bucket: request.bucket.clone(), key: object_key(request.key)?, version: None };
         let access = FileAccess::Object(Operation::GetObject, request.key);
@@ -138,15 +148,13 @@ impl Service {
         let bucket = buckets.target().map(|bucket| bucket.record.id);
         let operation = OperationRequest::new(Operation::GetObject, &name.bucket, Some(&name.key));
         let call = self.call(&context, operation, buckets).await?;
-        let (selection, conditions) = (get::Selection::Whole, Conditions::default());
+        let conditions = Conditions::default();
         let input = get::Input { name: name.clone(), selection, conditions, customer_key: None };
         let get::Output::Found(info, _, reader) = Box::pin(get::run(&call, &input)).await? else {
             return Err(invalid("The file has not been imported yet."));
         };
-        if info.size > FILE_BYTES_MAX {
-            return Err(invalid("Files of more than 64 MiB have no thumbnail."));
-        }
-        let version = format!("{:?}", (bucket, request.key, &info.etag, info.modified, request.size));
+        let version =
+            format!("{:?}", (RENDERING, bucket, request.key, &info.etag, info.modified, request.size));
         Ok((format!("\"{}\"", hex::encode(&Sha256::digest(version)[..16])), info.size, reader))
     }
 }

@@ -1,0 +1,51 @@
+//! Tells `holdall doctor` which formats get no thumbnails. It tries samples, because an installed program can lack a codec.
+
+use bytes::Bytes;
+use futures_util::stream;
+
+use super::ThumbnailSize;
+use super::child;
+use super::child::ThumbnailError;
+use super::task::ThumbnailTask;
+
+/// Formats, the software that they need, and a grey square in HEVC, which phones write and some distributions leave out.
+const SAMPLES: [(&str, &str, &[u8]); 2] = [
+    (
+        "HEIC, AVIF and TIFF",
+        "libvips with libheif (Debian: libvips-tools)",
+        include_bytes!("samples/grey.heic"),
+    ),
+    ("films", "ffmpeg", include_bytes!("samples/grey.mp4")),
+];
+
+/// Memory for a sample in bytes: that of a child on a machine with 1 GiB.
+const MEMORY_BYTES: u64 = 256 << 20;
+
+/// Returns a line for each program that does not work. The running program must have [`child::SUBCOMMAND`].
+pub async fn advice() -> Vec<String> {
+    let mut lines = Vec::new();
+    for (formats, software, sample) in SAMPLES {
+        let from = |offset: u64| stream::iter([Ok(Bytes::from_static(&sample[offset as usize..]))]);
+        let (size, file_bytes) = (ThumbnailSize::Small, sample.len() as u64);
+        let task = ThumbnailTask { size, file_bytes, memory_bytes: MEMORY_BYTES, program: None };
+        if let Err(error) = child::make(from(0), async |offset| Ok(from(offset)), task).await {
+            lines.push(format!("thumbnails of {formats}: {}", explained(&error, software)));
+        }
+    }
+    lines
+}
+
+fn explained(error: &ThumbnailError, software: &str) -> String {
+    match error {
+        ThumbnailError::NoProgram(_) => format!("{error}; install {software}, and restart the server"),
+        ThumbnailError::NoSandbox(_) => {
+            format!("{error}; use Linux 5.13 or later, with Landlock and seccomp allowed")
+        }
+        ThumbnailError::BadFile => {
+            format!("a sample fails; install {software} below /usr, with a decoder for HEVC")
+        }
+        ThumbnailError::Storage(_) | ThumbnailError::Process(_) => {
+            format!("the child process fails: {error}")
+        }
+    }
+}
