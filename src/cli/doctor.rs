@@ -101,7 +101,8 @@ fn examine(args: &ServeArgs) -> Document {
     let listening = network::listening();
     let (server, pools) = ask_server(&loaded.config, &listening).unzip();
     let pools = pools.flatten().unwrap_or_else(|| doctor::pool_of_copies(&loaded).into_iter().collect());
-    let advice = pools.iter().filter_map(|pool| pool.advice(human::size)).collect();
+    let thumbnails = actix_rt::System::new().block_on(holdall_content::thumbnail::advice());
+    let advice = pools.iter().filter_map(|pool| pool.advice(human::size)).chain(thumbnails).collect();
     let found = doctor::diagnose((&loaded, &report), &listening, server.as_ref());
     let findings = outgoing.into_iter().chain(doctor::engines::examine(&loaded)).chain(found).collect();
     Document { server_is_running: server.is_some(), findings, advice }
