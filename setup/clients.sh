@@ -206,7 +206,7 @@ need() { # need SUITE: what the suite of this name calls
     sdk-java) java_sdk ;;
     sdk-rust) rust_sdk ;;
     spark) python_clients; spark_client ;;
-    races) setup/install.sh python3:python3 ;;
+    races | thumbnails) setup/install.sh python3:python3 ;;
     go) go_toolchain ;;
     *) say "there is no client of the name $1"; exit 2 ;;
     esac

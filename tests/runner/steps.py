@@ -150,6 +150,7 @@ STEPS = [
     clients("aws-cli", EXTRA),
     clients("rclone", EXTRA, packages=("fusermount3:fuse3",)),
     clients("start", EXTRA),
+    clients("thumbnails", EXTRA, packages=("vips:libvips-tools", "ffmpeg:ffmpeg", "exiftool:libimage-exiftool-perl", "strace:strace")),
     clients("installs", EXTRA, suites="temporary/packages", packages=("jq:jq", "curl:curl")),
     clients("s3cmd", EXTRA),
     clients("s5cmd", EXTRA),

@@ -1,0 +1,217 @@
+"""Thumbnails from the real child processes, with and without libvips, ffmpeg and their sandbox. The checks make all their files."""
+
+import contextlib
+import json
+import os
+import pathlib
+import select
+import shutil
+import socket
+import subprocess
+import tempfile
+from collections.abc import Callable
+from collections.abc import Iterator
+
+import checks
+from checks import equal
+from checks import true
+
+import server as holdall
+from s3 import Client
+
+HERE = pathlib.Path(__file__).resolve().parent
+SAMPLES = HERE.parents[1] / "crates/content/src/thumbnail/samples"
+BROWN, BLACK, WHITE = (160, 80, 40), (0, 0, 0), (255, 255, 255)
+FFMPEG = "ffmpeg -nostdin -v error -y"
+FILM = f"{FFMPEG} -f lavfi -i color=0xa05028:s=1280x720:d=0.1"
+
+check: Callable[[str], Callable[[Callable[[None], None]], object]] = checks.check
+
+
+class Gallery:
+    """A server, and a folder whose files it gets. Programs in that folder come first in its PATH."""
+
+    def __init__(self, folder: pathlib.Path):
+        self.folder = folder
+        self.server = holdall.Server(holdall.binary(), [str(folder / "data")], str(folder / "log"))
+        self.console_port = holdall.free_port()
+        self.server.settings = {"HOLDALL_CONSOLE_ADDRESS": f"127.0.0.1:{self.console_port}", "PATH": f"{folder}:{os.environ['PATH']}"}
+
+    def shell(self, line: str) -> bytes:
+        return subprocess.run(["sh", "-ec", line], cwd=self.folder, stdout=subprocess.PIPE, check=True, timeout=300).stdout
+
+    def draw(self, name: str, width: int = 1280, height: int = 720) -> None:
+        """Writes a brown picture. The name can end with options of vips."""
+        (self.folder / "dot.ppm").write_bytes(b"P6\n1 1\n255\n" + bytes(BROWN))
+        self.shell(f"vips zoom dot.ppm '{name}' {width} {height}")
+
+    def put(self, key: str, content: bytes) -> None:
+        client = Client(self.server.port, holdall.ACCESS_KEY, holdall.SECRET_KEY)
+        equal(client.request("PUT", f"/photos/{key}", None, content)[0], 200, "the status of an upload")
+
+    def ask(self, key: str, size: str = "small") -> bytes | None:
+        """Returns the thumbnail, if the file has one."""
+        console = Client(self.console_port, holdall.ACCESS_KEY, holdall.SECRET_KEY, timeout=150)
+        status, _, body = console.request("GET", "/-/thumbnail", {"bucket": "photos", "key": key, "size": size})
+        true(status in (200, 400), f"{key}: {status} {body[:300]}")
+        return bytes(body) if status == 200 else None
+
+    def thumbnail(self, name: str, size: str = "small") -> bytes | None:
+        self.put(name, (self.folder / name).read_bytes())
+        return self.ask(name, size)
+
+    def expect(self, name: str, sides: tuple[int, int], colour: tuple[int, ...] = BROWN, size: str = "small") -> None:
+        jpeg = self.thumbnail(name, size)
+        true(jpeg, f"{name} has no {size} thumbnail")
+        (self.folder / "answer.jpg").write_bytes(jpeg or b"")
+        seen = self.shell("vipsheader -f width answer.jpg; vipsheader -f height answer.jpg; vips getpoint answer.jpg 0 0")
+        width, height, *pixel = map(int, seen.split())
+        equal((width, height), sides, f"the sides of {name}")
+        true(all(abs(got - wanted) <= 10 for got, wanted in zip(pixel, colour, strict=True)), f"{name} is {pixel}, not {colour}")
+
+    def doctor(self) -> tuple[int, list[str]]:
+        """Returns the exit code and the advice."""
+        command = [*self.server.wrapper, self.server.program, "doctor", "--json", *self.server.volumes,
+                   "--address", f"127.0.0.1:{self.server.port}", "--admin-address", f"127.0.0.1:{self.server.admin_port}"]
+        done = subprocess.run(command, env=holdall.environment() | self.server.settings, capture_output=True, check=False)
+        return done.returncode, json.loads(done.stdout)["advice"]
+
+
+@contextlib.contextmanager
+def gallery(*wrapper: str) -> Iterator[Gallery]:
+    if missing := [name for name in ("vips", "ffmpeg", "exiftool", "strace", "cc") if not shutil.which(name)]:
+        raise checks.Skipped(f"needs {', '.join(missing)}")
+    with tempfile.TemporaryDirectory(prefix="thumbnails-") as folder:
+        site = Gallery(pathlib.Path(folder))
+        shutil.copytree(SAMPLES, folder, dirs_exist_ok=True)
+        site.server.wrapper = list(wrapper)
+        try:
+            site.server.start()
+            if not wrapper and "Landlock is not available" in str(site.doctor()):
+                raise checks.Skipped("needs a kernel with Landlock")
+            site.put("", b"")
+            yield site
+        finally:
+            site.server.kill()
+
+
+@check("each format has a thumbnail of each size")
+def formats(_: None) -> None:
+    with gallery() as site:
+        pictures, films = ["a.heic", "a.heif", "a.avif", "a.tif"], ["a.mp4", "a.mov", "a.m4v", "a.webm", "a.mkv"]
+        for name in pictures:
+            site.draw(name)
+        site.shell(";".join(f"{FILM} {name}" for name in films))
+        for name in pictures + films:
+            site.expect(name, (569, 320))
+            site.expect(name, (1280, 720), size="large")
+        equal(site.doctor()[1], [], "the advice")
+
+
+@check("colour profiles are applied")
+def colours(_: None) -> None:
+    with gallery() as site:
+        site.draw("a.png")
+        for name in ("p3.jpg", "p3.png", "p3.tif", "p3.heic", "cmyk.jpg", "cmyk.tif"):
+            site.shell(f"vips icc_transform a.png {name} {name.split('.')[0]} --input-profile srgb")
+            site.expect(name, (569, 320))
+
+
+@check("photos and films are turned, and lose their location")
+def metadata(_: None) -> None:
+    with gallery() as site:
+        site.shell(f"{FILM} a.mov; exiftool -q -Rotation=90 a.mov")
+        for name in ("a.jpg", "a.tif", "a.heic"):
+            site.draw(name)
+        site.shell("exiftool -q -n -Orientation=6 a.jpg a.tif")
+        for name in ("a.jpg", "a.tif", "a.heic", "a.mov"):
+            site.shell(f"exiftool -q -GPSLatitude=48.1 -XMP:City=Ulm {name}")
+            site.expect(name, (569, 320) if name == "a.heic" else (320, 569))
+            places = [bool(site.shell(f"exiftool -location:all {file}")) for file in (name, "answer.jpg")]
+            equal(places, [True, False], f"a location in {name} and in its thumbnail")
+
+
+@check("a long film has a still, wherever its index is, and a picture of that size has none")
+def long_films(_: None) -> None:
+    with gallery() as site:
+        site.shell(f"{FFMPEG} -f lavfi -i color=0xa05028:s=1280x720:d=2 -c:v rawvideo -pix_fmt uyvy422 end.mov;"
+                   f"{FFMPEG} -i end.mov -c copy -movflags faststart start.mov; {FFMPEG} -i end.mov -c copy a.mkv")
+        for name in ("end.mov", "start.mov", "a.mkv"):
+            true((site.folder / name).stat().st_size > 64 << 20, "the film is too short")
+            site.expect(name, (569, 320))
+        site.draw("a.tif", 5000, 5000)
+        equal(site.thumbnail("a.tif"), None)
+
+
+@check("a machine with 512 MiB shows photos of 24 and 200 megapixels")
+def small_machine(_: None) -> None:
+    if subprocess.run(["unshare", "--mount", "true"], capture_output=True, check=False).returncode:
+        raise checks.Skipped("needs root, for a private /proc/meminfo")
+    with tempfile.NamedTemporaryFile(buffering=0) as memory:
+        memory.write(b"MemTotal: 524288 kB\nMemAvailable: 524288 kB\n")
+        with gallery("unshare", "--mount", "sh", "-c", 'mount --bind "$0" /proc/meminfo && exec "$@"', memory.name) as site:
+            for sides, large in (((5712, 4284), (2048, 1536)), ((16320, 12240), (2040, 1530))):
+                site.draw("a.jpg", *sides)
+                site.expect("a.jpg", (427, 320))
+                site.expect("a.jpg", large, size="large")
+
+
+@check("a playlist or picture gets no other file and no server into its thumbnail")
+def references(_: None) -> None:
+    with gallery() as site, socket.create_server(("127.0.0.1", 0)) as listener:
+        site.shell(f"{FILM} secret.ts")
+        site.draw("secret.png")
+        for base in (f"file://{site.folder}", f"http://127.0.0.1:{listener.getsockname()[1]}"):
+            picture = f'<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"><image href="{base}/secret.png"/></svg>'
+            playlist = f"#EXTM3U\n#EXT-X-TARGETDURATION:1\n#EXTINF:1,\n{base}/secret.ts\n#EXT-X-ENDLIST\n"
+            # The last two begin like a HEIC and a film, so they reach the programs.
+            for text in (picture, playlist, f"ffconcat version 1.0\nfile {base}/secret.ts\n",
+                         f"<!--ftypheic-->{picture}", f"####ftypisom\n{playlist}"):
+                site.put("a.mp4", text.encode())
+                equal(site.ask("a.mp4"), None, text)
+        equal(select.select([listener], [], [], 0)[0], [], "the connections")
+
+
+@check("a program can use nothing but its input")
+def sandbox(_: None) -> None:
+    with gallery() as site, socket.create_server(("127.0.0.1", 0)) as listener:
+        port, secret = listener.getsockname()[1], f'"{site.folder}/grey.heic"'
+        for attempt in ("1", f"open({secret}, O_RDONLY) >= 0", f"open({secret}, O_WRONLY) >= 0", f"!chmod({secret}, 0600)",
+                        f"!truncate({secret}, 1)", f"reaches(SOCK_STREAM, {port})", f"reaches(SOCK_DGRAM, {port})",
+                        f"!kill({site.server.process.pid}, 0)", "forks()", "limit.rlim_max > 15", "!setrlimit(RLIMIT_CPU, &limit)",
+                        "mmap(0, 800 << 20, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) != MAP_FAILED"):
+            print(attempt)
+            free = site.shell(f"cc -o ffmpeg '-DATTEMPT={attempt}' '{HERE}/curious.c'; ./ffmpeg")
+            equal(tuple(free[54:57]), WHITE, "the answer without a sandbox")
+            site.expect("grey.mp4", (1, 1), WHITE if attempt == "1" else BLACK)
+
+
+@check("an endless program is ended, and its file is not tried again")
+def endless(_: None) -> None:
+    with gallery() as site:
+        site.shell("echo 'int main(void) { for (;;); }' | cc -o ffmpeg -x c -")
+        equal(site.thumbnail("grey.mp4"), None)
+        (site.folder / "ffmpeg").unlink()
+        equal(site.ask("grey.mp4"), None, "the second answer")
+        true(site.thumbnail("grey.mp4"), "a new version is tried")
+
+
+@check("without the programs or their sandbox, JPEG works and the doctor gives advice")
+def missing_parts(_: None) -> None:
+    def without(call: str) -> list[str]:
+        return ["strace", "-f", "-o", os.devnull, "-e", f"trace={call}", "-e", f"inject={call}:error=ENOSYS"]
+
+    for wrapper, words in ((["env", "PATH="], "is not installed"), (without("landlock_create_ruleset"), "Landlock is not"),
+                           (without("seccomp"), "only in a sandbox")):
+        with gallery(*wrapper) as site:
+            site.draw("a.jpg")
+            site.expect("a.jpg", (569, 320))
+            equal([site.thumbnail("grey.heic"), site.thumbnail("grey.mp4")], [None, None])
+            code, advice = site.doctor()
+            equal([words in line for line in advice], [True, True], str(advice))
+            site.server.wrapper = []
+            equal(code, site.doctor()[0], "the exit code")
+
+
+if __name__ == "__main__":
+    checks.main("thumbnails", None)
