@@ -31,6 +31,10 @@ rpm:
   buildhost: localhost
 overrides:
   deb:
+    # For thumbnails of HEIC, AVIF, TIFF and films.
+    recommends:
+      - ffmpeg
+      - libvips-tools
     depends:
       - ca-certificates
       - libc6 (>= ${GLIBC})
@@ -38,6 +42,10 @@ overrides:
       - ${CXX_FOR_DEB}
       - systemd | systemd-standalone-sysusers | systemd-sysusers
   rpm:
+    recommends:
+      - /usr/bin/ffmpeg
+      - vips-heif
+      - vips-tools
     depends:
       - ca-certificates
       - libc.so.6(GLIBC_${GLIBC})(64bit)
