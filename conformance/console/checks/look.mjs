@@ -1,5 +1,6 @@
 // The frame of the page: navigation, colours, languages, sizes.
 import assert from "node:assert/strict";
+import { guestAt, PHONE } from "../guest.mjs";
 
 /** @typedef {import("../visitor.mjs").Visitor} Visitor */
 
@@ -109,10 +110,81 @@ async function isSmall(visitor) {
   }
 }
 
+/** @param {Visitor} visitor */
+async function locales(visitor) {
+  const { server } = visitor;
+  const person = await server.person("bo", { quota: 10 * 2 ** 30 });
+  const year = new Date().getUTCFullYear();
+  const dates = { 张三: "2015-03-05T15:04Z", 李四: `${year}-${new Date().getUTCMonth() === 2 ? "04" : "03"}-05T15:04Z`, 阿姨: new Date().toISOString() };
+  for (const [name, date] of Object.entries(dates)) {
+    await server.call("PUT", person.home, name, { body: "x".repeat(512), headers: { "x-amz-meta-mtime": String(Date.parse(date) / 1000) } });
+  }
+  /** @type {[string, string[], RegExp, string][]} */
+  const readers = [
+    ["en-GB", ["张三", "李四", "阿姨"], /^5 Mar 2015;5 (Mar|Apr);\d\d:\d\d$/, "1.5 KiB of 10 GiB used"],
+    ["en-US", ["张三", "李四", "阿姨"], /^Mar 5, 2015;(Mar|Apr) 5;\d+:\d\d\s[AP]M$/, "1.5 KiB of 10 GiB used"],
+    ["zh-CN", ["阿姨", "李四", "张三"], /^\d\d:\d\d;[34]月5日;2015年3月5日$/, "已用 1.5 KiB，共 10 GiB"],
+  ];
+  for (const [locale, names, shown, used] of readers) {
+    const guest = await guestAt(visitor, server.url, { locale, timezoneId: "UTC" });
+    await guest.page.clock.setFixedTime(dates.阿姨);
+    await guest.signInAs(person);
+    await guest.lists(...names);
+    assert.match((await guest.page.locator(".modified time").allTextContents()).join(";"), shown);
+    await guest.sees(used);
+  }
+}
+
+/** @param {Visitor} visitor */
+async function phone(visitor) {
+  await visitor.sees("Drop files here");
+  assert.ok(await visitor.page.locator(".tabs").isHidden());
+  const guest = await guestAt(visitor, visitor.server.url, { ...PHONE, isMobile: true });
+  const { page } = guest;
+  await guest.signInAs(visitor.person);
+  await guest.sees("Tap “Upload”");
+  await guest.has(Object.fromEntries(Array.from({ length: 30 }, (_, index) => [`${index}.txt`, ""])));
+  await guest.isAccessible();
+  await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
+  const [bar, buttons, row, tabs] = await Promise.all([".bar", ".adding", ".rows tr", ".tabs"].map((part) => page.locator(part).last().evaluate((element) => element.getBoundingClientRect().toJSON())));
+  assert.ok(buttons.top >= 0 && buttons.bottom <= bar.bottom && row.bottom <= tabs.top, "a row is covered");
+  await page.getByRole("navigation", { name: "Places" }).getByRole("link", { name: "Recent" }).tap();
+  await page.getByRole("heading", { name: "Recent" }).waitFor();
+  assert.equal(await page.locator(".tabs [aria-current]").textContent(), "Recent");
+}
+
+/** @param {Visitor} visitor */
+async function teamNames(visitor) {
+  const { page, server } = visitor;
+  const { bucket } = await server.api("PUT", "files/teams", { name: "R&D <i>", quota: null });
+  // A short list has no search.
+  for (let number = 0; number < 12; number++) await server.bucket(`unnamed-${number}`);
+  const label = `R&D <i> (${bucket})`;
+  const titled = (/** @type {string} */ name) => page.getByRole("heading", { name, level: 1, exact: true }).waitFor();
+  for (const [address, title, inner] of [["trash", "Trash", label], ["files", "All buckets", "R&D <i>"], ["buckets", "Bucket settings", label]]) {
+    await visitor.go(address);
+    await titled(title);
+    await page.getByRole("searchbox").fill(address === "trash" ? bucket : "r&d");
+    await visitor.click(label);
+    await titled(inner);
+  }
+  await visitor.until(async () => assert.equal(await page.locator("main form").count(), 8));
+  const buttons = (/** @type {number} */ number) => visitor.until(async () => assert.equal(await page.getByRole("button", { name: "Save" }).count(), number));
+  await buttons(0);
+  await page.getByLabel("Largest total size").fill("2 GB");
+  await buttons(1);
+  await visitor.click("Save");
+  await buttons(0);
+  await server.api("DELETE", "files/teams", { bucket });
+}
+
 export const checks = [
   ["the frame has themes and languages, and forgets the session", frame],
   ["the keyboard and a phone are enough", keyboardAndPhone],
   ["the page can be written from right to left", rightToLeft],
   ["the first page is under 300 kB in both languages", isSmall, { person: true }],
   ["a folder is usable after 100 ms of scripts", isQuick, { long: true }],
+  ["dates, sizes and the order of names follow the reader", locales],
+  ["a phone has its places at the bottom, and no button covers a row", phone, { person: true }],
+  ["administrators see team folders by name, and Save only where they changed something", teamNames],
 ];

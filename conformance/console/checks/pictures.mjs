@@ -121,8 +121,35 @@ async function elsewhere(visitor) {
   assert.equal(await page.locator(".thumb img").evaluate((/** @type {any} */ image) => image.naturalWidth), 320);
 }
 
+/** The check stands in for the optional programs of the server, which itself refuses the bad files. @param {Visitor} visitor */
+async function phoneFormats(visitor) {
+  const { page } = visitor;
+  const names = ["avif", "HEIC", "heif", "m4v", "mkv", "MOV", "mp4", "tif", "tiff", "webm"].map((ending) => `good.${ending}`);
+  const body = await photo(visitor, 0, 320, 320);
+  await page.route(/thumbnail.*key=good/, (route) => route.fulfill({ body, contentType: "image/jpeg" }));
+  const [small, large] = [asked(visitor, "small"), asked(visitor, "large")];
+  await visitor.has(Object.fromEntries(["bad.heic", "bad.mov", ...names].map((name) => [name, "unreadable"])));
+  await pictured(visitor, names);
+  await tileOf(visitor, "bad.heic").locator(".icon-image").waitFor();
+  await tileOf(visitor, "bad.mov").locator(".icon-video").waitFor();
+  assert.equal(await page.locator(".thumb .icon-play").count(), 5);
+  small.length = 0;
+  await visitor.click("Show as a list");
+  await pictured(visitor, names);
+  assert.deepEqual(small, [], "a refusal is remembered");
+  await visitor.click("good.heif");
+  await page.locator(".photo img:not(.rough)").waitFor();
+  await visitor.click("Next file");
+  await visitor.sees("cannot play this film");
+  assert.ok(!large.includes("good.m4v"));
+  await visitor.click("Close");
+  await visitor.click("bad.heic");
+  await visitor.sees("this browser does not know its format");
+}
+
 export const checks = [
   ["pictures are a grid with selection, dragging and menu, and a bad one has an icon", grid, { person: true }],
   ["a visitor has a gallery that loads ahead, unless downloads are counted", gallery, { person: true }],
   ["shared and found files have thumbnails, which follow their content", elsewhere, { person: true, long: true }],
+  ["photos and films of phones have a picture if the server makes one, and else an icon", phoneFormats, { person: true }],
 ];

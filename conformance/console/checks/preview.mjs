@@ -1,6 +1,6 @@
 // Previews show files, and never run what is in them.
 import assert from "node:assert/strict";
-import { REPORT } from "../samples.mjs";
+import { photo, REPORT } from "../samples.mjs";
 
 /** @typedef {import("../visitor.mjs").Visitor} Visitor */
 
@@ -214,10 +214,77 @@ async function pdfPages(visitor) {
   await visitor.sees("This PDF cannot be shown here.");
 }
 
+/** A WebM that the browser has recorded. @param {Visitor} visitor */
+const film = async ({ page }) => Buffer.from(await page.evaluate(async () => {
+  const canvas = document.createElement("canvas");
+  const pen = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
+  const recorder = new MediaRecorder(canvas.captureStream(), { mimeType: "video/webm;codecs=vp8" });
+  let recorded = new Blob();
+  recorder.ondataavailable = ({ data }) => (recorded = new Blob([recorded, data]));
+  recorder.start(50);
+  while (recorded.size < 2000) {
+    pen.fillText(String(recorded.size), 300 * Math.random(), 150 * Math.random());
+    await new Promise(requestAnimationFrame);
+  }
+  await new Promise((resolve) => ((recorder.onstop = resolve), recorder.stop()));
+  return [...new Uint8Array(await recorded.arrayBuffer())];
+}));
+
+/** @param {Visitor} visitor */
+async function films(visitor) {
+  const { page } = visitor;
+  // To the page, a picture without a decoder is the same as no picture.
+  await previewFirst(visitor, { "a.avi": Buffer.alloc(5000, 1), "b.mov": sound(60), "c.webm": await film(visitor) });
+  await visitor.sees("This browser cannot play this film.");
+  await visitor.click("Next file");
+  await visitor.sees("plays only the sound");
+  await visitor.click("Next file");
+  await visitor.until(async () => assert.ok(await page.locator("video").evaluate((/** @type {HTMLVideoElement} */ video) => video.videoWidth > 0 && video.currentTime > 0)));
+  assert.equal(await page.getByRole("alert").count(), 0);
+}
+
+/** @param {Visitor} visitor */
+async function music(visitor) {
+  const { page } = visitor;
+  await previewFirst(visitor, { "1.wav": sound(600), "2.txt": "lyrics", "3.wav": "", "4.wav": sound(700), "5.txt": "credits" });
+  const player = await page.waitForSelector("audio");
+  for (const seconds of [600, 700]) {
+    await visitor.until(async () => assert.deepEqual(await player.evaluate((audio) => [audio.duration, audio.paused]), [seconds, false]));
+    await player.evaluate((audio) => new Promise((resolve) => ((audio.onended = resolve), (audio.currentTime = audio.duration - 0.1))));
+  }
+  assert.equal(await page.locator("dialog h2").innerText(), "4.wav");
+}
+
+/** @param {Visitor} visitor */
+async function olderVersions(visitor) {
+  const { page, server } = visitor;
+  await server.bucket("opened", { "a.txt": "first draft", "b.jpg": await photo(visitor, 0, 200, 100) }, { isVersioned: true });
+  await server.fill("opened", { "a.txt": "second draft", "b.jpg": await photo(visitor, 0, 300, 100) });
+  await visitor.go("files/opened/");
+  /** @param {string} name */
+  const open = async (name) => {
+    await visitor.act(name, "Older versions");
+    await page.locator("dialog li").nth(1).getByRole("button").click();
+    await visitor.click("Open");
+  };
+  await open("a.txt");
+  await visitor.sees("first draft");
+  const [download] = await Promise.all([page.waitForEvent("download"), visitor.answer("Download")]);
+  assert.equal((await (await download.createReadStream()).toArray()).join(""), "first draft");
+  await visitor.click("Previous file");
+  await visitor.sees("second draft");
+  await page.reload();
+  await open("b.jpg");
+  await visitor.until(async () => assert.equal(await page.locator("dialog img").evaluate((/** @type {HTMLImageElement} */ image) => image.naturalWidth), 200));
+}
+
 export const checks = [
   ["without a viewer in the browser, the pages of a PDF are drawn when they come near", pdfPages, { person: true, long: true }],
   ["texts in GBK, Windows-1252 and UTF-16 are read, and CSV is a table", encodings, { person: true }],
   ["Markdown is formatted, without its HTML, images and unsafe links", markdown, { person: true }],
   ["scripts in uploaded files never run", scriptsInFiles],
   ["images, sound, PDF and texts are shown", kinds],
+  ["a film that the browser cannot play, or only as sound, says so", films, { person: true }],
+  ["music plays on with the next track, and ends with the last", music, { person: true }],
+  ["older versions of a bucket open and download", olderVersions],
 ];

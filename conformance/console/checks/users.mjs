@@ -229,7 +229,8 @@ async function anonymous(administrator, server) {
   };
   /** @param {boolean} isBlocked */
   const setBlock = async (isBlocked) => {
-    await block.getByLabel("Block public access").setChecked(isBlocked);
+    // Only a form that was changed has a button.
+    for (const state of [!isBlocked, isBlocked]) await block.getByLabel("Block public access").setChecked(state);
     await block.getByRole("button", { name: "Save" }).click();
     await form.getByText("prevents this").waitFor({ state: isBlocked ? "visible" : "detached" });
   };

@@ -3,7 +3,7 @@
  */
 import { html, render, useEffect, useLayoutEffect, useState } from './vendor/preact.js';
 import { call } from './client.js';
-import { currentLink, placeLinks, UsedSpace } from './navigation.js';
+import { currentLink, placeLinks, Tabs, UsedSpace } from './navigation.js';
 import { isAdministrator, loadPlaces, places, usePlaces } from './places.js';
 import { findSession, onSession, session, setSession } from './session.js';
 import { loadSettings, logo, settings } from './settings.js';
@@ -50,7 +50,7 @@ const PAGES = {
   forgot: { texts: ['accounts'], load: () => import('./pages/forgot.js'), isPublic: true },
   reset: { texts: ['accounts'], load: () => import('./pages/reset.js'), isPublic: true },
   overview: { section: 'administration', order: 10, title: 'administration.overview', icon: 'chart', texts: ADMIN_TEXTS, load: () => import('./pages/administration/overview.js') },
-  buckets: { section: 'administration', order: 20, title: 'administration.buckets', icon: 'bucket', texts: ADMIN_TEXTS, load: () => import('./pages/administration/buckets.js') },
+  buckets: { section: 'administration', order: 20, title: 'administration.bucketSettings', icon: 'bucket', texts: ADMIN_TEXTS, load: () => import('./pages/administration/buckets.js') },
   trash: { section: 'administration', order: 25, title: 'administration.trash', icon: 'trash', texts: ADMIN_TEXTS, load: () => import('./pages/administration/trash.js') },
   volumes: { section: 'administration', order: 30, title: 'administration.volumes', icon: 'disk', texts: ADMIN_TEXTS, load: () => import('./pages/administration/volumes.js') },
   jobs: { section: 'administration', order: 40, title: 'administration.jobs', icon: 'history', texts: ADMIN_TEXTS, load: () => import('./pages/administration/jobs.js') },
@@ -209,6 +209,7 @@ function App() {
   if (PAGES[name].isPublic) return html`${content}<${Panels} key="panels" /><${Floating} key="floating" />`;
   return html`<a class="skip" href="#main" onClick=${skip}>${t('common.skip')}</a>
     <div class="frame"><${Navigation} current=${currentLink(name, rest)} /><main id="main" tabindex="-1">${content}</main></div>
+    ${isLoaded && html`<${Tabs} current=${currentLink(name, rest)} />`}
     <${Panels} key="panels" person=${person} /><${Floating} key="floating" />`;
 }
 

@@ -44,6 +44,7 @@ export class RequestError extends Error {
  * @property {Record<string, string>} [headers] names in lower case
  * @property {string | Blob} [body] texts are signed, others are not
  * @property {string} [service]
+ * @property {RequestCache} [cache]
  * @property {AbortSignal} [signal]
  * @property {import('./sigv4.js').Credentials | null} [credentials] instead of those of the session; `null` for none
  */
@@ -83,7 +84,7 @@ export async function send(method, path, options = {}) {
   for (let attempt = 0; ; attempt++) {
     const { url, headers } = signed(method, path, options);
     const body = method === 'GET' || method === 'HEAD' ? undefined : options.body;
-    const response = await fetch(url, { method, headers, body, signal: options.signal }).catch(error => {
+    const response = await fetch(url, { method, headers, body, cache: options.cache, signal: options.signal }).catch(error => {
       if (options.signal?.aborted) throw error;
       throw new RequestError('Network', String(error.message ?? error), 0);
     });

@@ -1,10 +1,10 @@
 /** Entries of the navigation that depend on the places of the person. */
 import { html } from './vendor/preact.js';
-import { size } from './format.js';
+import { size, usage } from './format.js';
 import { addressOf } from './pages/files/listing.js';
 import { places, placesWithTrash, topOf } from './places.js';
 import { t } from './text.js';
-import { Progress } from './ui.js';
+import { Icon, Progress } from './ui.js';
 
 /** @typedef {{ id: string, title: string, icon?: import('./icons.js').IconName, address: string }} Link */
 
@@ -31,6 +31,15 @@ export function placeLinks() {
     .map(([id, icon]) => ({ id, icon, title: t(`places.${id}`), address: id === 'home' ? addressOf(home?.bucket ?? '') : `#/${id}` }));
 }
 
+/** So many names fit beside each other on a phone. */
+const TABS = 4;
+
+/** The first places, at the bottom of a phone. @param {{ current: string }} properties */
+export const Tabs = ({ current }) => html`<nav class="tabs" aria-label=${t('places.title')}>
+  ${placeLinks().slice(0, TABS).map(({ id, title, icon, address }) =>
+    html`<a key=${id} href=${address} aria-current=${id === current ? 'page' : null}><${Icon} name=${icon} />${title}</a>`)}
+</nav>`;
+
 /** The entry of the navigation that an address belongs to. @param {string} name of the page @param {string[]} path */
 export function currentLink(name, [bucket, ...key]) {
   if (name !== 'files' || !bucket) return name;
@@ -43,6 +52,6 @@ export function UsedSpace({ space: { bytes, quota, unavailable } }) {
   if (quota === null) return html`<div class="used"><small>${t('places.used', { used: size(bytes) })}</small></div>`;
   return html`<div class=${bytes >= NEARLY_FULL * quota ? 'used full' : 'used'}>
     <${Progress} label=${t('places.space')} value=${bytes} max=${quota} />
-    <small>${t('places.usedOf', { used: size(bytes), quota: size(quota) })}</small>
+    <small>${t('places.usedOf', usage(bytes, quota))}</small>
   </div>`;
 }

@@ -1,5 +1,5 @@
 /** The places that a person has: the own files, what others share, and team folders. People know them by these names, not by buckets. */
-import { useLayoutEffect, useState } from './vendor/preact.js';
+import { useCallback, useLayoutEffect, useState } from './vendor/preact.js';
 import { call } from './client.js';
 import { addressOf, nameOf } from './pages/files/listing.js';
 import { session } from './session.js';
@@ -71,6 +71,31 @@ export function usePlaces() {
   return { ...places(), isLoaded: isKnown(), error: isKnown() ? known.error : undefined };
 }
 
+/** Names of all team folders by their buckets, and the manager who has asked for them. */
+let managed = { person: '', names: /** @type {Map<string, string>} */ (new Map()) };
+
+/** @param {string} bucket */
+const teamName = bucket => places().teams.find(team => team.bucket === bucket)?.name ?? (managed.person === session()?.arn ? managed.names.get(bucket) : undefined);
+
+/**
+ * Returns a function that labels a bucket, such as `Design (team-f952dafb3139)`: commands and policies need the name of the bucket.
+ * @param {string} [only] the one bucket that the page shows
+ * @returns {(bucket: string) => string}
+ */
+export function useTeamNames(only) {
+  const { manages_teams, teams } = usePlaces();
+  const [, setRound] = useState(0);
+  useLayoutEffect(() => {
+    if (!manages_teams || (only && !only.startsWith('team-'))) return;
+    const { person } = known;
+    call('GET', 'files/teams').then((/** @type {{ teams: Team[] }} */ { teams }) => {
+      managed = { person, names: new Map(teams.map(({ bucket, name }) => [bucket, name])) };
+      setRound(round => round + 1);
+    }, () => {}); // The name of the bucket stays.
+  }, [manages_teams, only]);
+  return useCallback((/** @type {string} */ bucket) => (teamName(bucket) ? `${teamName(bucket)} (${bucket})` : bucket), [managed, teams]);
+}
+
 /** Tells all lists, and the bar of used space, that files have changed. */
 export function filesChanged() {
   fileListeners.forEach(listener => listener());
@@ -108,8 +133,8 @@ export function topOf(bucket, key) {
   }
   const isListed = lists_buckets || places().buckets.includes(bucket);
   /** @type {[string, string]} */
-  const above = lists_buckets ? [t('files.buckets'), '#/files'] : [t('places.teams'), '#/teams'];
-  return { kind: 'bucket', key: '', name: isListed ? bucket : t('files.folder'), above: isListed ? [above] : [], mayChange: true, hasTrash: false };
+  const above = lists_buckets ? [t('places.files'), '#/files'] : [t('places.teams'), '#/teams'];
+  return { kind: 'bucket', key: '', name: isListed ? (teamName(bucket) ?? bucket) : t('files.folder'), above: isListed ? [above] : [], mayChange: true, hasTrash: false };
 }
 
 /** @param {string} key */

@@ -122,7 +122,7 @@ const timestamp = date => date.toISOString().replace(/[-:]|\.\d{3}/g, '');
  */
 function signature(request, headers, payload, query, secret) {
   const names = Object.keys(headers).sort();
-  const lines = names.map(name => `${name}:${headers[name].trim()}`);
+  const lines = names.map(name => `${name}:${headers[name].trim().replace(/[ \t]+/g, ' ')}`);
   const search = canonicalQuery(query);
   const canonical = [request.method, request.path, search, ...lines, '', names.join(';'), payload].join('\n');
   const time = timestamp(request.date);

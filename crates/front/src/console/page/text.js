@@ -19,10 +19,15 @@ let texts = {};
 /** Code of the language. */
 export let language = 'en';
 
+/** The language with the region that the browser has for it, such as `en-GB`. It decides about dates, numbers and the order of names. */
+export let locale = 'en';
+
 /** Chooses the language that the reader has set here, or else in the browser. */
 export async function loadLanguage() {
   const wanted = [localStorage.getItem(KEY), ...navigator.languages].map(tag => tag?.split('-')[0] ?? '');
   language = wanted.find(tag => tag in LANGUAGES) ?? 'en';
+  // Browsers also report tags that `Intl` refuses, such as `en-US@posix`.
+  locale = navigator.languages.find(tag => new RegExp(`^${language}(-[a-z]{4})?(-[a-z]{2}|-\\d{3})?$`, 'i').test(tag)) ?? language;
   const [own, ofPublic] = await Promise.all([import(`./texts/${language}.js`), import(`./texts/public-${language}.js`)]);
   texts = merge(own.default, ofPublic.default);
   document.documentElement.lang = language;

@@ -12,7 +12,7 @@
  *     Form        with Field, Area, Choice and Check
  *     Copyable    a text that people copy, such as a key or a link
  *     Progress    a bar with its label
- *     Time        a date, with UTC on hover
+ *     Time        a date, with UTC on hover. ShortTime is for rows
  *     notify      shows a short message for some seconds
  *     useLoad     loads data for a component
  *     Lazy        a component whose code is loaded when it is first shown
@@ -20,7 +20,7 @@
  * Classes of `style.css` for the rest: `card`, `list`, `badge`, `row` (things side by side), `muted`, `button` (a link like a button).
  */
 import { html, useCallback, useEffect, useId, useLayoutEffect, useRef, useState } from './vendor/preact.js';
-import { dateTime } from './format.js';
+import { dateTime, shortDate } from './format.js';
 import { Icon } from './icons.js';
 import { isOrdinary } from './places.js';
 import { settings } from './settings.js';
@@ -49,6 +49,9 @@ export function useLoad(load, inputs) {
   }, [...inputs, round]);
   return { ...state, reload: useCallback(() => setRound(round => round + 1), []) };
 }
+
+/** Whether the reader has a finger and no mouse, and so cannot drop files. */
+export const isTouch = () => matchMedia('(pointer: coarse)').matches;
 
 /** The page's own words for an error that means the same everywhere. @param {any} error */
 function wordsFor(error) {
@@ -418,3 +421,6 @@ export const Time = ({ date }) => {
   const iso = new Date(date).toISOString();
   return html`<time datetime=${iso} title=${iso.replace('T', ' ').replace(/\.\d+Z/, ' UTC')}>${dateTime(date)}</time>`;
 };
+
+/** A date in a row, with day and time on hover. @param {{ date: string | Date }} properties */
+export const ShortTime = ({ date }) => html`<time datetime=${new Date(date).toISOString()} title=${dateTime(date)}>${shortDate(date)}</time>`;

@@ -3,7 +3,7 @@ import { html, useMemo } from '../vendor/preact.js';
 import { size } from '../format.js';
 import { filesChanged, folderText, placesWithTrash, useFileChanges } from '../places.js';
 import { t } from '../text.js';
-import { Dialog, Empty, explained, Form, Icon, Menu, openDialog, openMenu, Page, Time, Trouble, useLoad } from '../ui.js';
+import { Dialog, Empty, explained, Form, Icon, Menu, openDialog, openMenu, Page, ShortTime, Trouble, useLoad } from '../ui.js';
 import { fileCall, portions, toEntry } from './files/calls.js';
 import { folderOf } from './files/listing.js';
 import { report, restoreDeleted, subject } from './files/operations.js';
@@ -55,10 +55,10 @@ function Trash({ bucket, choices }) {
   const row = entry => html`${checkCell(selection, entry)}
     <td class="name-cell">
       <div class="name still" title=${entry.name}><${Thumbnail} entry=${entry} /><span>${entry.name || '/'}</span></div>
-      <small class="note">${folderText(bucket, folderOf(entry.key))}<span class="on-phone"> · <${Time} date=${entry.modified} /></span></small>
+      <small class="note">${folderText(bucket, folderOf(entry.key))}<span class="on-phone"> · <${ShortTime} date=${entry.modified} /></span></small>
     </td>
     <td class="size">${size(entry.size)}</td>
-    <td class="modified"><${Time} date=${entry.modified} /></td>
+    <td class="modified"><${ShortTime} date=${entry.modified} /></td>
     <td class="actions"><${Menu} label=${t('files.actionsFor', entry)} items=${() => actions(bucket, [entry])} /></td>`;
   /** @param {Entry} entry */
   const attributes = entry => ({

@@ -1,7 +1,7 @@
 /** The files and folders that others have shared with the person. */
 import { html } from '../vendor/preact.js';
 import { call, s3 } from '../client.js';
-import { personName } from '../format.js';
+import { byName, personName } from '../format.js';
 import { isFolderKey, loadPlaces, useFileChanges, usePlaces } from '../places.js';
 import { t } from '../text.js';
 import { confirm, Empty, Page, useLoad } from '../ui.js';
@@ -47,7 +47,7 @@ export default function SharedWithMe() {
     return Promise.all([...byPath.values()].map(shares => entryOf(shares, signal)));
   }, [JSON.stringify(shared)]);
   useFileChanges(reload);
-  const entries = data?.toSorted((a, b) => Number(b.isFolder) - Number(a.isFolder) || a.name.localeCompare(b.name));
+  const entries = data?.toSorted(byName()).sort((a, b) => Number(b.isFolder) - Number(a.isFolder));
   return html`<${Page} title=${t('places.shared')} />
     ${!entries && html`<p class="loading">${t('common.loading')}</p>`}
     ${entries?.length === 0 && html`<${Empty} icon="user" title=${t('places.noShared')} />`}

@@ -1,6 +1,7 @@
 /** Team folders: those of the person, and for their managers all of them. */
 import { html } from '../vendor/preact.js';
 import { call } from '../client.js';
+import { byName } from '../format.js';
 import { UsedSpace } from '../navigation.js';
 import { filesChanged, useFileChanges, usePlaces } from '../places.js';
 import { t } from '../text.js';
@@ -65,7 +66,7 @@ export default function Teams() {
   const { teams: own, buckets, manages_teams: manages } = usePlaces();
   const { data, error, reload } = useLoad(async signal => /** @type {Team[]} */ (manages ? (await call('GET', 'files/teams', undefined, { signal })).teams : []), [manages]);
   useFileChanges(reload);
-  const teams = [...own, ...(data ?? []).filter(team => !own.some(({ bucket }) => bucket === team.bucket))].sort((a, b) => a.name.localeCompare(b.name));
+  const teams = [...own, ...(data ?? []).filter(team => !own.some(({ bucket }) => bucket === team.bucket))].sort(byName());
   const isEmpty = teams.length + buckets.length === 0;
   return html`<${Page} title=${t('places.teams')}>
       ${manages && html`<button class="primary" onClick=${create}><${Icon} name="plus" />${t('teams.new')}</button>`}

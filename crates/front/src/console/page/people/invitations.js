@@ -18,8 +18,8 @@ export default function Invitations() {
   const [created, setCreated] = useState(/** @type {any} */ (null));
   /** @param {Record<string, any>} values */
   const invite = async values => {
-    const { name, days, home, quota } = values;
-    const document = { name: name || null, days: Number(days), groups: names.filter(group => values[`group:${group}`]), home: home !== undefined, quota: toQuota(quota) };
+    const { name, days, home, quota, unit } = values;
+    const document = { name: name || null, days: Number(days), groups: names.filter(group => values[`group:${group}`]), home: home !== undefined, quota: toQuota(quota, unit) };
     setCreated(await call('POST', 'invitations', document));
     reload();
   };

@@ -1,19 +1,23 @@
 /** Parts that several pages about people use. */
 import { html, useEffect, useState } from '../vendor/preact.js';
+import { isBinary } from '../format.js';
 import { t } from '../text.js';
 import { Area, Choice, Dialog, Field, Form, Problem, useLoad } from '../ui.js';
 import { act, EXAMPLE, explain, members, pretty, useList } from './api.js';
 import { value } from '../client.js';
 
-/** Bytes of a gigabyte, the unit of quotas. */
-const GB = 1e9;
+/** Bytes of the units of quotas. */
+const UNITS = { GB: 1e9, GiB: 2 ** 30 };
 
-/** Reads a quota that somebody has entered; empty for none. @param {string} text */
-export const toQuota = text => (text.trim() ? Math.round(Number(text) * GB) : null);
+/** Reads a quota that somebody has entered; empty for none. @param {string} text @param {keyof typeof UNITS} [unit] */
+export const toQuota = (text, unit = 'GB') => (text.trim() ? Math.round(Number(text) * UNITS[unit]) : null);
 
-/** @param {{ bytes?: number | null }} properties */
-export const QuotaField = ({ bytes }) =>
-  html`<${Field} label=${t('people.quota')} name="quota" type="number" min="0" step="any" value=${bytes ? Number((bytes / GB).toPrecision(4)) : ''} hint=${t('people.quotaHint')} />`;
+/** Gives its form the values `quota` and `unit`. @param {{ bytes?: number | null }} properties */
+export function QuotaField({ bytes }) {
+  const unit = bytes && isBinary(bytes) ? 'GiB' : 'GB';
+  return html`<input type="hidden" name="unit" value=${unit} /><${Field} label=${t('people.quota', { unit })} name="quota" type="number" min="0" step="any"
+    value=${bytes ? Number((bytes / UNITS[unit]).toPrecision(4)) : ''} hint=${t('people.quotaHint')} />`;
+}
 
 /**
  * A list with a title, an action, and a button for its next page.

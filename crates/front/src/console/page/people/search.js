@@ -8,14 +8,15 @@ import { Icon } from '../ui.js';
  * @param {(after: string | null, signal: AbortSignal, prefix: string) => Promise<{ items: T[], next: string | null }>} load
  * @param {number} step rows that are shown at first, and added on request
  * @param {number} readMax length of the list from which the server searches, by the beginning of the names
+ * @param {(name: string) => string} labelOf the text that is searched
  */
-export function useSearch(load, step, readMax = Infinity) {
+export function useSearch(load, step, readMax = Infinity, labelOf = String) {
   const unread = { items: /** @type {T[]} */ ([]), next: /** @type {string | null} */ (null), isComplete: false, error: /** @type {any} */ (null), prefix: '', isLong: false };
   const [stored, setList] = useState(unread);
   const [{ text, wanted }, setQuestion] = useState({ text: '', wanted: step });
   const isLong = stored.isLong || (!stored.isComplete && stored.items.length >= readMax);
   const list = useMemo(() => (isLong && stored.prefix !== text ? { ...unread, prefix: text, isLong } : stored), [stored, text]);
-  const found = useMemo(() => list.items.filter(({ name }) => name.toLowerCase().includes(text)), [list, text]);
+  const found = useMemo(() => list.items.filter(({ name }) => labelOf(name).toLowerCase().includes(text)), [list, text, labelOf]);
   const isLoading = !list.isComplete && !list.error && found.length <= wanted;
   useEffect(() => {
     if (!isLoading) return;

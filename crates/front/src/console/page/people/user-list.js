@@ -1,10 +1,10 @@
 /** The list of users: search, state and usage, and changes of many at once. */
 import { html, useState } from '../vendor/preact.js';
 import { call } from '../client.js';
-import { size } from '../format.js';
+import { size, usage } from '../format.js';
 import { session } from '../session.js';
 import { t } from '../text.js';
-import { describe, Empty, notify, Problem, Progress, Time } from '../ui.js';
+import { describe, Empty, notify, Problem, Progress, ShortTime } from '../ui.js';
 import { explain } from './api.js';
 import { Ask, QuotaField, toQuota } from './parts.js';
 import { More, SearchField } from './search.js';
@@ -84,7 +84,7 @@ function Usage({ user: { home, has_password } }) {
   if (has_password === null) return null;
   if (!home) return html`<small>${t('people.noHome')}</small>`;
   if (home.quota === null) return html`<small>${size(home.bytes)}</small>`;
-  const [used, quota] = [home.bytes, home.quota].map(bytes => size(bytes).replaceAll(' ', '\u00a0'));
+  const [used, quota] = Object.values(usage(home.bytes, home.quota)).map(text => text.replaceAll(' ', '\u00a0'));
   const label = t('people.usedOf', { used, quota });
   return html`<small>${label}</small><${Progress} label=${label} value=${home.bytes} max=${home.quota} />`;
 }
@@ -129,7 +129,7 @@ export function UserList() {
         <td class="pick">${box([user.name], t('people.select', { name: user.name }))}</td>
         <td><a href=${addressOf(user.name)}>${user.name}</a>${[user.display_name, user.email].map(text => text && html` <small><bdi>${text}</bdi></small>`)}</td>
         <td class="state"><${State} user=${user} /></td><td class="usage"><${Usage} user=${user} /></td>
-        <td class="since"><small><${Time} date=${user.created} /></small></td>
+        <td class="since"><small><${ShortTime} date=${user.created} /></small></td>
       </tr>`)}</tbody>
     </table>`}
     <${More} search=${search} />`;

@@ -1,7 +1,7 @@
 /** Users: a list, and a page for each. */
 import { html } from '../vendor/preact.js';
 import { call, value } from '../client.js';
-import { dateTime, size } from '../format.js';
+import { dateTime, size, usage } from '../format.js';
 import { settings } from '../settings.js';
 import { t } from '../text.js';
 import { Check, Empty, Field, Page, Problem, useLoad } from '../ui.js';
@@ -21,7 +21,7 @@ export default function People({ path: [name] }) {
 
 function Users() {
   /** @param {Record<string, any>} values */
-  const create = async ({ user, password, home, quota }) => {
+  const create = async ({ user, password, home, quota, unit }) => {
     await act('CreateUser', { UserName: user });
     try {
       if (password) await setPassword(user, password, null);
@@ -30,7 +30,7 @@ function Users() {
       await act('DeleteUser', { UserName: user });
       throw error;
     }
-    if (home) await call('PUT', 'home', { user, quota: toQuota(quota) });
+    if (home) await call('PUT', 'home', { user, quota: toQuota(quota, unit) });
     location.hash = addressOf(user);
   };
   return html`<${Page} title=${t('people.users')}><${Ask} isPrimary label=${t('people.newUser')} onSubmit=${create}>
@@ -78,10 +78,10 @@ function User({ name }) {
     <section class="people">
       <header><h2>${t('people.home')}</h2>
         <${Ask} label=${t(login.data.home ? 'people.edit' : 'people.add')} title=${t('people.home')} submit=${t('people.save')}
-          onSubmit=${(/** @type {any} */ { quota }) => then(call('PUT', 'home', { user: name, quota: toQuota(quota) }), login)}><${QuotaField} bytes=${login.data.home?.quota} /><//>
+          onSubmit=${(/** @type {any} */ { quota, unit }) => then(call('PUT', 'home', { user: name, quota: toQuota(quota, unit) }), login)}><${QuotaField} bytes=${login.data.home?.quota} /><//>
       </header>
       ${login.data.home
-        ? html`<p><a href=${`#/files/${login.data.home.bucket}/`}>${login.data.home.bucket}</a> <small>${size(login.data.home.bytes)}${login.data.home.quota !== null && ` / ${size(login.data.home.quota)}`}</small></p>`
+        ? html`<p><a href=${`#/files/${login.data.home.bucket}/`}>${login.data.home.bucket}</a> <small>${login.data.home.quota === null ? size(login.data.home.bytes) : t('people.usedOf', usage(login.data.home.bytes, login.data.home.quota))}</small></p>`
         : html`<p class="muted">${t('people.none')}</p>`}
     </section>`}
     <${List} title=${t('people.groups')} list=${groups} action=${html`<${Ask} label=${t('people.add')} title=${t('people.groups')}

@@ -57,6 +57,7 @@ export default {
   administration: {
     overview: 'Overview',
     buckets: 'Buckets',
+    bucketSettings: 'Bucket settings',
     volumes: 'Disks',
     jobs: 'Jobs',
     events: 'Events',

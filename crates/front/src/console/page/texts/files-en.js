@@ -1,6 +1,5 @@
 /** English, about files. A text with values is a function. */
-/** @param {number} number */
-const format = number => number.toLocaleString('en');
+import { count as format } from '../format.js';
 
 /** @param {number} number @param {string} one @param {string} several */
 const many = (number, one, several) => `${format(number)} ${number === 1 ? one : several}`;
@@ -130,6 +129,9 @@ export default {
     newVersion: 'Upload a new version',
     newVersionHint: ({ name }) => `It replaces “${name}”, and gets this name. The owner can bring the old one back.`,
     superseded: ({ name, number }) => `A new file has the name “${name}”${number > 1 ? `, and ${format(number - 1)} more names are taken` : ''}. The deleted one stays in the trash; rename the new one to restore it.`,
+    open: 'Open',
+    edit: 'Edit',
+    tapUpload: 'Tap “Upload” to add photos and files.',
   },
   uploads: {
     title: 'Uploads',
@@ -254,6 +256,7 @@ export default {
     leaveText: 'You cannot open it until it is shared with you again. The owner keeps it.',
     mayHaveMoved: 'If this folder was shared with you, its owner may have renamed or moved it.',
     toShared: 'Look in “Shared with me”.',
+    title: 'Places',
   },
   search: {
     field: 'Search in all places',

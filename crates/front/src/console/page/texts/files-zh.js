@@ -1,6 +1,5 @@
 /** 中文：文件。 */
-/** @param {number} number */
-const format = number => number.toLocaleString('zh');
+import { count as format } from '../format.js';
 
 /** 单个项目的名称，或多个项目的数量。 @param {{ name?: string | false, number: number }} values */
 const what = ({ name, number }) => (name ? `“${name}”` : ` ${format(number)} 项`);
@@ -127,6 +126,9 @@ export default {
     newVersion: '上传新版本',
     newVersionHint: ({ name }) => `它将替换“${name}”并沿用该名称。所有者可以恢复旧版本。`,
     superseded: ({ name, number }) => `“${name}”${number > 1 ? `等 ${format(number)} 个名称` : ''}已被新文件使用。被删除的文件仍在回收站中；重命名新文件后即可还原。`,
+    open: '打开',
+    edit: '编辑',
+    tapUpload: '点按“上传”即可添加照片和文件。',
   },
   uploads: {
     title: '上传',
@@ -251,6 +253,7 @@ export default {
     leaveText: '移除后您将无法打开，除非对方再次分享。所有者的文件不受影响。',
     mayHaveMoved: '如果此文件夹曾分享给您，所有者可能已将其重命名或移动。',
     toShared: '请到“分享给我的”中查找。',
+    title: '常用位置',
   },
   search: {
     field: '搜索全部位置',

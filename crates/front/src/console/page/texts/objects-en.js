@@ -1,6 +1,5 @@
-/** English, about objects in ordinary buckets. A text with values is a function. */
-/** @param {number} number */
-const format = number => number.toLocaleString('en');
+/** English, about objects in ordinary buckets, and for the editor. A text with values is a function. */
+import { count as format } from '../format.js';
 
 /** @type {Record<string, Record<string, string | ((values: any) => string)>>} */
 export default {
@@ -45,5 +44,17 @@ export default {
       `${isCut ? ' Only the first files were counted.' : ''} To undo this, restore to the present time.`,
     restoring: 'The restore has begun. It continues if you close the page.',
     notRestored: 'Not everything was restored. Administration, Trash says why.',
+  },
+  editor: {
+    text: 'Text of the file',
+    saved: ({ name }) => `Saved “${name}”`,
+    tooLarge: ({ limit }) => `Only texts of up to ${limit} can be edited here. Download this one to edit it.`,
+    notUtf8: 'This file is not plain text in UTF-8, and saving it here would change its encoding. Download it to edit it.',
+    mixed: 'This file has several kinds of line ends. Saving gives all lines the most frequent one.',
+    conflict: 'This file was changed, moved or deleted after you opened it. Your text is not saved yet: keep it as a separate file.',
+    saveCopy: 'Save as a copy',
+    download: 'Download my text',
+    discardTitle: 'Discard your changes?',
+    discard: 'Discard',
   },
 };

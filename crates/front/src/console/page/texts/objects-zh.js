@@ -1,6 +1,5 @@
-/** 中文：普通存储桶中的对象。 */
-/** @param {number} number */
-const format = number => number.toLocaleString('zh');
+/** 中文：普通存储桶中的对象，以及编辑器。 */
+import { count as format } from '../format.js';
 
 /** @type {Record<string, Record<string, string | ((values: any) => string)>>} */
 export default {
@@ -45,5 +44,17 @@ export default {
       `${isCut ? '仅统计了前一部分文件。' : ''}如需撤销，请再恢复到现在的时间。`,
     restoring: '已开始恢复。关闭页面后仍会继续。',
     notRestored: '部分文件未能恢复。原因见“管理”中的“回收站”。',
+  },
+  editor: {
+    text: '文件内容',
+    saved: ({ name }) => `已保存“${name}”`,
+    tooLarge: ({ limit }) => `这里只能编辑不超过 ${limit} 的文本。请下载后编辑。`,
+    notUtf8: '此文件不是 UTF-8 纯文本，在这里保存会改变其编码。请下载后编辑。',
+    mixed: '此文件混用了多种换行符。保存时将统一为最常用的一种。',
+    conflict: '您打开此文件后，它已被修改、移动或删除。您的内容尚未保存，请另存为单独的文件。',
+    saveCopy: '另存为副本',
+    download: '下载我的内容',
+    discardTitle: '放弃您的修改？',
+    discard: '放弃',
   },
 };

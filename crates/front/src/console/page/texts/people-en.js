@@ -1,6 +1,5 @@
 /** English for the pages about people. It is loaded with these pages. */
-/** @param {number} number */
-const format = number => number.toLocaleString('en');
+import { count as format } from '../format.js';
 
 /** @param {number} number @param {string} one @param {string} several */
 const many = (number, one, several) => `${format(number)} ${number === 1 ? one : several}`;
@@ -48,7 +47,7 @@ export default {
     changePasswordHint: 'A new password ends the links and access keys that you created with the old one. To use a link again, choose “Change” in “My links” and save. To use a key again, activate it on this page.',
     oldPassword: 'Current password',
     home: 'Home folder',
-    quota: 'Quota in GB',
+    quota: ({ unit }) => `Quota in ${unit}`,
     quotaHint: 'Empty: no quota.',
     keys: 'Access keys',
     newKey: 'New access key',

@@ -1,6 +1,5 @@
 /** Chinese for the pages about people. It is loaded with these pages. */
-/** @param {number} number */
-const format = number => number.toLocaleString('zh');
+import { count as format } from '../format.js';
 
 /** @type {Record<string, Record<string, string | ((values: any) => string)>>} */
 export default {
@@ -45,7 +44,7 @@ export default {
     changePasswordHint: '更改密码后，使用旧密码创建的链接和访问密钥将失效。如需继续使用，请在“我的分享”中修改并保存链接，或在本页启用密钥。',
     oldPassword: '当前密码',
     home: '个人文件夹',
-    quota: '配额（GB）',
+    quota: ({ unit }) => `配额（${unit}）`,
     quotaHint: '留空表示不限。',
     keys: '访问密钥',
     newKey: '新建访问密钥',

@@ -1,6 +1,5 @@
 /** English for the pages of visitors and for refusals and previews. A text with values is a function. */
-/** @param {number} number */
-const format = number => number.toLocaleString('en');
+import { count as format } from '../format.js';
 
 /** @param {number} number @param {string} one @param {string} several */
 const many = (number, one, several) => `${format(number)} ${number === 1 ? one : several}`;
@@ -63,6 +62,7 @@ export default {
     chooseFiles: 'Choose files',
     chooseFolder: 'Choose a folder',
     uploaded: ({ number }) => (number === 1 ? 'One file has arrived. Thank you!' : `${format(number)} files have arrived. Thank you!`),
+    tapChoose: 'Choose the photos or files to send.',
   },
   preview: {
     previous: 'Previous file',
@@ -72,5 +72,7 @@ export default {
     beginning: 'This is only the beginning of the file.',
     image: ({ name }) => (name ? `Image: ${name}` : 'Image'),
     broken: 'This file cannot be shown. It is damaged, or this browser does not know its format.',
+    unplayable: 'This browser cannot play this film. Download it, and open it in a video player.',
+    soundOnly: 'This browser plays only the sound of this film. Download it, and open it in a video player.',
   },
 };

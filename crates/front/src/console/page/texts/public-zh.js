@@ -1,6 +1,5 @@
 /** Chinese for the pages of visitors and for refusals and previews. A text with values is a function. */
-/** @param {number} number */
-const format = number => number.toLocaleString('zh');
+import { count as format } from '../format.js';
 
 /** @type {Record<string, string>} */
 const CHARACTERS = { uppercase: '大写字母', lowercase: '小写字母', number: '数字', symbol: '符号（如 ! 或 #）' };
@@ -60,6 +59,7 @@ export default {
     chooseFiles: '选择文件',
     chooseFolder: '选择文件夹',
     uploaded: ({ number }) => `已收到 ${format(number)} 个文件，谢谢！`,
+    tapChoose: '请选择要上传的照片或文件。',
   },
   preview: {
     previous: '上一个文件',
@@ -69,5 +69,7 @@ export default {
     beginning: '这里只显示文件的开头部分。',
     image: ({ name }) => (name ? `图片：${name}` : '图片'),
     broken: '无法显示此文件。文件已损坏，或此浏览器不支持其格式。',
+    unplayable: '此浏览器无法播放该视频。请下载后用视频播放器打开。',
+    soundOnly: '此浏览器只能播放该视频的声音。请下载后用视频播放器打开。',
   },
 };

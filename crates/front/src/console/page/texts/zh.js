@@ -57,6 +57,7 @@ export default {
   administration: {
     overview: '概览',
     buckets: '存储桶',
+    bucketSettings: '存储桶设置',
     volumes: '磁盘',
     jobs: '后台任务',
     events: '事件通知',

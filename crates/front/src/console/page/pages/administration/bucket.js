@@ -1,6 +1,7 @@
 /** Settings of a bucket: forms for what people change often, and links to the documents for everything else. */
 import { html, useState } from '../../vendor/preact.js';
 import { count, dateTime, size } from '../../format.js';
+import { useTeamNames } from '../../places.js';
 import { Field, Form, notify, Page, useLoad } from '../../ui.js';
 import { admin, Facts, readSize, Refusal, words, writeSize } from './api.js';
 import { UsageChart } from './chart.js';
@@ -22,6 +23,15 @@ function Part({ title, hint, round, load, children }) {
   </section>`;
 }
 
+/** A form whose button appears with the first change, and so shows what is not saved. @param {{ onSubmit: (values: any) => Promise<void>, children: any }} properties */
+function SettingForm({ onSubmit, children }) {
+  const [edits, setEdits] = useState(0);
+  const [saved, setSaved] = useState(0);
+  return html`<div class=${edits === saved ? 'unchanged' : ''} onInput=${() => setEdits(edits => edits + 1)}>
+    <${Form} submit=${words('save')} onSubmit=${(/** @type {any} */ values) => onSubmit(values).then(() => setSaved(edits))}>${children}<//>
+  </div>`;
+}
+
 /** @param {{ usage: any, reload: () => void }} properties */
 function Quota({ usage, reload }) {
   /** @param {any} values */
@@ -35,7 +45,7 @@ function Quota({ usage, reload }) {
       [words('objects'), count(usage.objects)],
       [words('created'), dateTime(usage.created)],
     ]} />
-    <${Form} submit=${words('save')} onSubmit=${save}>
+    <${SettingForm} onSubmit=${save}>
       <${Field} label=${words('quotaSize')} name="bytes" defaultValue=${writeSize(usage.quota.bytes)} hint=${words('quotaHint')} />
       <${Field} label=${words('quotaObjects')} name="objects" type="number" min="0" defaultValue=${usage.quota.objects ?? ''} />
     <//>`;
@@ -44,10 +54,11 @@ function Quota({ usage, reload }) {
 /** @param {{ name: string }} properties */
 export default function Bucket({ name }) {
   const [saves, setSaves] = useState(/** @type {Record<string, number>} */ ({}));
+  const labelOf = useTeamNames(name);
   const remove = async () => {
     if (await deleteBucket(name)) location.hash = '#/buckets';
   };
-  return html`<${Page} title=${name} path=${[[words('buckets'), '#/buckets']]}>
+  return html`<${Page} title=${labelOf(name)} path=${[[words('bucketSettings'), '#/buckets']]}>
       <a class="button" href=${`#/files/${name}/`}>${words('openFiles')}</a>
       <button onClick=${remove}>${words('deleteBucket')}</button>
     <//>
@@ -60,7 +71,7 @@ export default function Bucket({ name }) {
       <//>
       ${SETTINGS.map(setting => html`<${Part} key=${setting.name} title=${words(`${setting.name}`)} hint=${words(`${setting.name}Hint`)}
           round=${saves[setting.follows ?? '']} load=${(/** @type {AbortSignal} */ signal) => setting.load(name, signal)}>
-        ${(/** @type {any} */ data, /** @type {() => void} */ reload) => html`<${Form} submit=${words('save')} onSubmit=${async (/** @type {any} */ values) => {
+        ${(/** @type {any} */ data, /** @type {() => void} */ reload) => html`<${SettingForm} onSubmit=${async (/** @type {any} */ values) => {
           await setting.save(name, values, data);
           setSaves(saves => ({ ...saves, [setting.name]: (saves[setting.name] ?? 0) + 1 }));
           notify(words('saved'));

@@ -1,8 +1,9 @@
 /** All buckets that the caller may see, with their sizes. The page of one bucket is in `bucket.js`, its documents in `editor.js`. */
 import { html } from '../../vendor/preact.js';
 import { elements, s3Document, value } from '../../client.js';
-import { count, size } from '../../format.js';
+import { count, size, usage } from '../../format.js';
 import { More, SearchField, useSearch } from '../../people/search.js';
+import { useTeamNames } from '../../places.js';
 import { Empty, Page, Table } from '../../ui.js';
 import { admin, Refusal, words } from './api.js';
 import Bucket from './bucket.js';
@@ -36,15 +37,16 @@ async function load(after, signal, prefix) {
 }
 
 function Buckets() {
-  const search = useSearch(load, 200, SEARCHED_MAX);
+  const labelOf = useTeamNames();
+  const search = useSearch(load, 200, SEARCHED_MAX, labelOf);
   const { rows, error, isLoading } = search;
   const columns = [
-    { title: words('name'), cell: (/** @type {any} */ bucket) => html`<a href=${`#/buckets/${bucket.name}`}>${bucket.name}</a>` },
+    { title: words('name'), cell: (/** @type {any} */ bucket) => html`<a href=${`#/buckets/${bucket.name}`}>${labelOf(bucket.name)}</a>` },
     { title: words('objects'), cell: (/** @type {any} */ bucket) => bucket.quota && count(bucket.objects), isNumber: true },
     { title: words('size'), cell: (/** @type {any} */ bucket) => bucket.quota && size(bucket.bytes), isNumber: true },
-    { title: words('quota'), cell: (/** @type {any} */ bucket) => bucket.quota?.bytes && size(bucket.quota.bytes), isNumber: true },
+    { title: words('quota'), cell: (/** @type {any} */ bucket) => bucket.quota?.bytes && usage(bucket.bytes, bucket.quota.bytes).quota, isNumber: true },
   ];
-  return html`<${Page} title=${words('buckets')} />
+  return html`<${Page} title=${words('bucketSettings')} />
     <${Refusal} error=${error} />
     <${SearchField} label=${words('filter')} search=${search} />
     ${search.isLong && html`<p><small>${words('byBeginning')}</small></p>`}

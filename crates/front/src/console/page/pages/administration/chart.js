@@ -1,14 +1,14 @@
 /** Sizes over time: a chart, and the same numbers as a table. */
 import { html, useState } from '../../vendor/preact.js';
 import { count, size } from '../../format.js';
-import { language } from '../../text.js';
+import { locale } from '../../text.js';
 import { Table } from '../../ui.js';
 import { words } from './api.js';
 
 const [WIDTH, HEIGHT] = [600, 120];
 
 /** Days are those of UTC. @param {string} day */
-const date = day => new Intl.DateTimeFormat(language, { dateStyle: 'medium', timeZone: 'UTC' }).format(new Date(day));
+const date = day => new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeZone: 'UTC' }).format(new Date(day));
 
 /** @typedef {{ day: string, objects: number, bytes: number }} Point */
 

@@ -1,5 +1,6 @@
 /** Editor for a document of a bucket. What was typed is kept in the tab until the server has accepted it. */
 import { html, useRef, useState } from '../../vendor/preact.js';
+import { useTeamNames } from '../../places.js';
 import { Area, confirm, Form, notify, Page, useLoad } from '../../ui.js';
 import { Refusal, words } from './api.js';
 import { deleteDocument, DOCUMENTS, isPermanent, layOut, readDocument, writeDocument } from './documents.js';
@@ -9,6 +10,7 @@ export default function Editor({ bucket, name }) {
   const key = `holdall-draft/${bucket}/${name}`;
   const [hasDraft, setDraft] = useState(sessionStorage.getItem(key) !== null);
   const [failure, setFailure] = useState(/** @type {any} */ (null));
+  const labelOf = useTeamNames(bucket);
   const area = useRef(/** @type {HTMLElement | null} */ (null));
   const { data, error, reload } = useLoad(signal => readDocument(bucket, name, signal), []);
   if (!(name in DOCUMENTS)) return html`<${Page} title=${name} />`;
@@ -39,7 +41,7 @@ export default function Editor({ bucket, name }) {
     const text = area.current?.querySelector('textarea');
     if (text) text.value = stored;
   };
-  return html`<${Page} title=${title} path=${[[words('buckets'), '#/buckets'], [bucket, `#/buckets/${bucket}`]]}>
+  return html`<${Page} title=${title} path=${[[words('bucketSettings'), '#/buckets'], [labelOf(bucket), `#/buckets/${bucket}`]]}>
       ${hasDraft && html`<button onClick=${discard}>${words('discard')}</button>`}
       ${data && !isPermanent(name) && html`<button onClick=${remove}>${words('remove')}</button>`}
     <//>

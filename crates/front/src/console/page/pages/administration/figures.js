@@ -8,7 +8,7 @@ import { Facts, Refusal, useRefresh, words } from './api.js';
 /** Counting reads up to 10,000 users and buckets, so it is only repeated on request. */
 export function Totals() {
   const { data, error, isLoading, reload } = useLoad(signal => call('GET', 'totals', undefined, { signal }), []);
-  return html`<section class="card" aria-label=${words('totals')}>
+  return html`<section class="card wide figures" aria-label=${words('totals')}>
     <h2>${words('totals')}</h2>
     <${Refusal} error=${error} />
     ${data && html`<${Facts} lines=${[
@@ -39,7 +39,7 @@ export function Traffic() {
   const rates = before && after && ratesOf(before, after);
   /** @param {number} index @param {(rate: number) => string} format */
   const shown = (index, format) => (rates ? format(Math.round(rates[index] * 10) / 10) : '…');
-  return html`<section class="card" aria-label=${words('traffic')}>
+  return html`<section class="card wide figures" aria-label=${words('traffic')}>
     <h2>${words('traffic')}</h2>
     <${Refusal} error=${error} />
     <${Facts} lines=${[

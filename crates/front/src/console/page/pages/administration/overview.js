@@ -63,7 +63,7 @@ function Protection({ status }) {
 function Health({ status, targets }) {
   const { total, used } = room(status.protection?.pools ?? []);
   const failed = problems(status, targets);
-  return html`<section class="card wide">
+  return html`<section class=${`card wide health ${status.healthy ? '' : 'failing'}`}>
       <h2>${status.healthy ? words('healthy') : words('unhealthy')}</h2>
       ${status.healthy ? html`<p class="muted">${words('healthyHint')}</p>` : html`<ul>${each(status.reasons, reason => html`<li>${reason}</li>`)}</ul>`}
       <small>Holdall ${status.version}</small>
@@ -87,7 +87,7 @@ export default function Overview() {
   const targets = useLoad(signal => admin('GET', 'replication-targets', undefined, { signal }).catch(() => ({ targets: [] })), []);
   useRefresh(status.reload);
   return html`<${Page} title=${words('overview')} />
-    <div class="cards">
+    <div class="cards overview">
       <${Refusal} error=${status.error} />
       ${status.data && html`<${Health} status=${status.data} targets=${targets.data?.targets ?? []} />`}
       ${status.data && html`<${Totals} /><${Traffic} />`}

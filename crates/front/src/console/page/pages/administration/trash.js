@@ -1,7 +1,7 @@
 /** The trash: buckets that have one, deleted buckets, and the files in the trash of one bucket. */
 import { html, useEffect, useState } from '../../vendor/preact.js';
 import { count, dateTime, duration, size } from '../../format.js';
-import { isOrdinary } from '../../places.js';
+import { isOrdinary, useTeamNames } from '../../places.js';
 import { confirm, Dialog, Empty, Field, Form, notify, openDialog, Page, Table, Time, useLoad } from '../../ui.js';
 import { admin, each, Refusal, useChange, useRefresh, words } from './api.js';
 
@@ -47,14 +47,15 @@ const describeRestore = restore => html`<li class="entry" key=${restore.id}>
 </li>`;
 
 function Buckets() {
+  const labelOf = useTeamNames();
   const [prefix, setPrefix] = useState('');
   return html`<${Page} title=${words('trash')} />
     <${Field} label=${words('filter')} hint=${words('byBeginning')} type="search" onInput=${(/** @type {any} */ event) => setPrefix(event.target.value.trim().toLowerCase())} />
-    <${BucketList} key=${prefix} prefix=${prefix} />`;
+    <${BucketList} key=${prefix} prefix=${prefix} labelOf=${labelOf} />`;
 }
 
-/** @param {{ prefix: string }} properties */
-function BucketList({ prefix }) {
+/** @param {{ prefix: string, labelOf: (bucket: string) => string }} properties */
+function BucketList({ prefix, labelOf }) {
   const { data, error, reload, buttons } = usePages('trash', prefix ? { prefix } : {});
   // Who guesses this address means the own trash.
   useEffect(() => void (error?.code === 'AccessDenied' && isOrdinary() && location.replace('#/deleted')), [error]);
@@ -62,7 +63,7 @@ function BucketList({ prefix }) {
   useRefresh(restores.reload);
   /** @type {{ title: string, cell: (trash: any) => any, isNumber?: boolean }[]} */
   const columns = [
-    { title: words('name'), cell: trash => html`<a href=${`#/trash/${trash.bucket}${trash.deleted ? '/deleted' : ''}`}>${trash.bucket}</a>` },
+    { title: words('name'), cell: trash => html`<a href=${`#/trash/${trash.bucket}${trash.deleted ? '/deleted' : ''}`}>${labelOf(trash.bucket)}</a>` },
     { title: words('keptFor'), cell: trash => (trash.deleted ? html`${words('deletedAt')} <${Time} date=${trash.deleted} />` : duration(trash.keep_seconds ?? 0)) },
     { title: words('size'), cell: trash => size(trash.bytes), isNumber: true },
     { title: words('restore'), cell: trash => trash.deleted && html`<button aria-label=${words('restoreOf', { name: trash.bucket })}
@@ -103,7 +104,8 @@ function Entries({ bucket, prefix, isDeleted }) {
 /** @param {{ bucket: string, isDeleted: boolean }} properties */
 function BucketTrash({ bucket, isDeleted }) {
   const [prefix, setPrefix] = useState('');
-  return html`<${Page} title=${bucket} path=${[[words('trash'), '#/trash']]} />
+  const labelOf = useTeamNames(bucket);
+  return html`<${Page} title=${labelOf(bucket)} path=${[[words('trash'), '#/trash']]} />
     <${Field} label=${words('trashPrefix')} type="search" onInput=${(/** @type {any} */ event) => setPrefix(event.target.value)} />
     <${Entries} key=${prefix} bucket=${bucket} prefix=${prefix} isDeleted=${isDeleted} />`;
 }

@@ -8,6 +8,7 @@ import { t } from '../../text.js';
 import { explain, notify, openDialog } from '../../ui.js';
 import { downloadArchive } from '../sharing/links.js';
 import { download } from './download.js';
+import { isText } from './kinds.js';
 
 /** @typedef {import('./listing.js').Entry} Entry */
 
@@ -98,6 +99,13 @@ export const ACTIONS = [
     icon: 'link',
     isFor: (entries, { bucket }) => isThere(entries) && entries.length === 1 && topOf(bucket, entries[0].key).kind !== 'shared',
     run: ([{ key }], { bucket }) => openLoaded(import('../sharing/dialog.js'), 'ShareDialog', { bucket, path: key }),
+  },
+  {
+    id: 'edit',
+    title: 'files.edit',
+    icon: 'text',
+    isFor: (entries, place) => isOneFile(entries) && isText(entries[0].name) && (mayChange(entries, place) || mayReplace(entries, place)),
+    run: dialog(() => import('./editor.js'), 'Editor'),
   },
   { id: 'replace', title: 'files.newVersion', icon: 'upload', isFor: mayReplace, run: dialog(dialogs, 'Replacement') },
   { id: 'rename', title: 'files.rename', icon: 'edit', isFor: (entries, place) => entries.length === 1 && mayChange(entries, place), run: dialog(dialogs, 'Renaming') },

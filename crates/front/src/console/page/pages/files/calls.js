@@ -1,5 +1,6 @@
 /** The file calls of the server that read. `tasks.js` has those that change. */
 import { call } from '../../client.js';
+import { sorted } from './entries.js';
 import { nameOf } from './listing.js';
 
 /** @typedef {import('./entries.js').Batch} Batch */
@@ -40,7 +41,7 @@ export const toEntry = ({ bucket, key, size, date, etag, shared }) => ({
 });
 
 /**
- * A page of a folder, in the order of the whole folder.
+ * A page of a folder, in the order of the whole folder. The server knows no languages, so names that fit into one page are sorted here.
  * @param {string} bucket @param {string} folder @param {import('./entries.js').Sort} sort @param {any} after @param {AbortSignal} signal
  * @returns {Promise<Batch>}
  */
@@ -48,8 +49,9 @@ export async function listFolder(bucket, folder, { by, isDescending }, after, si
   // The server reads the whole folder for each page, so all but the first are as large as it allows.
   const page = after ? { after, limit: 5000 } : {};
   const reply = await fileCall('list', { bucket, folder, sort: by === 'modified' ? 'date' : by, descending: isDescending, ...page }, signal);
+  const entries = reply.entries.map(toEntry);
   const facts = { total: reply.total, bytes: reply.bytes, isPartial: !reply.complete, mayChange: reply.may_change, hasTrash: reply.has_trash };
-  return { entries: reply.entries.map(toEntry), next: reply.next ?? undefined, facts };
+  return { entries: by === 'name' && !after && !reply.next ? sorted(entries, { by, isDescending }, true) : entries, next: reply.next ?? undefined, facts };
 }
 
 /**

@@ -1,7 +1,7 @@
 /** The entries of a list, loaded page by page. */
 import { useEffect, useMemo, useRef, useState } from '../../vendor/preact.js';
+import { byName } from '../../format.js';
 import { useFileChanges } from '../../places.js';
-import { language } from '../../text.js';
 
 /** @typedef {import('./listing.js').Entry} Entry */
 
@@ -111,10 +111,9 @@ const COMPARED_MAX = 20_000;
 
 /** Sorts a list that the server has not sorted, folders first. @param {Entry[]} entries @param {Sort} sort @param {boolean} isComplete */
 export function sorted(entries, { by, isDescending }, isComplete) {
-  const { compare } = new Intl.Collator(language, { numeric: true });
   /** @type {Record<string, (a: Entry, b: Entry) => number>} */
   const orders = {
-    name: isComplete && entries.length <= COMPARED_MAX ? (a, b) => compare(a.name, b.name) : () => 0,
+    name: isComplete && entries.length <= COMPARED_MAX ? byName() : () => 0,
     size: (a, b) => a.size - b.size,
     modified: (a, b) => (a.modified < b.modified ? -1 : Number(a.modified > b.modified)),
   };

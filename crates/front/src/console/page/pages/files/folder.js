@@ -1,9 +1,9 @@
 /** A folder: its files and folders, and what people can do with them. */
 import { html, useLayoutEffect, useMemo, useRef, useState } from '../../vendor/preact.js';
 import { size } from '../../format.js';
-import { filesChanged, isAdministrator, isForeign, places, startAddress, stepsTo, titleOf, topOf } from '../../places.js';
+import { filesChanged, isAdministrator, isForeign, places, startAddress, stepsTo, titleOf, topOf, useTeamNames } from '../../places.js';
 import { t } from '../../text.js';
-import { Empty, Icon, Menu, Page, Trouble, useLoad } from '../../ui.js';
+import { Empty, Icon, isTouch, Menu, Page, Trouble, useLoad } from '../../ui.js';
 import { filesOf } from '../../uploads/collect.js';
 import { enqueue } from '../../uploads/queue.js';
 import { ACTIONS, itemsFor, openLoaded } from './actions.js';
@@ -76,6 +76,7 @@ export default function Folder({ bucket, prefix }) {
   /** @type {Mode} */
   const mode = showsDeleted ? 'deleted' : !text.trim() ? 'folder' : byBeginning ? 'beginning' : 'search';
   const [sort, setSort] = useSort();
+  useTeamNames(bucket);
   const top = topOf(bucket, folder);
   const { data: versioned = false } = useLoad(async () => top.kind !== 'shared' && isVersioned(bucket), [bucket]);
   const listing = useListing(sourceOf(mode, bucket, folder, text, sort), `${mode} ${folder}`, [text, mode === 'folder' && sort]);
@@ -128,7 +129,7 @@ export default function Folder({ bucket, prefix }) {
     ${shown.length > 0 && html`<${List} key=${`${mode} ${prefix}`} entries=${shown} ...${{ place, selection, sort, setSort }} isGrid=${layout.isGrid} onEnd=${listing.more}
       ...${mode === 'search' && { note: whereIs, more: folderItem }} />`}
     ${isComplete && shown.length === 0 && html`<${Empty} icon=${text ? 'search' : 'folder'} title=${t(text ? 'files.nothingFound' : 'files.empty')}>
-      ${!text && place.mayChange && t('files.dropHere')}
+      ${!text && place.mayChange && t(isTouch() ? 'files.tapUpload' : 'files.dropHere')}
     <//>`}
     ${shown.length > 0 && html`<${Status} listing=${listing} mode=${mode} />`}
     ${drop && html`<p class="drop" role="status">${t(drop.isMove ? 'files.dropToMove' : 'files.dropTo', { name: titleOf(bucket, drop.folder) })}</p>`}
@@ -160,7 +161,7 @@ function Buttons({ place: { bucket, prefix } }) {
     { title: t('files.uploadFolder'), icon: /** @type {const} */ ('folder'), run: () => folder.current?.click() },
   ];
   return html`<div class="row adding">
-    <button onClick=${() => openLoaded(import('./dialogs.js'), 'NewFolder', { bucket, folder: prefix })}><${Icon} name="plus" />${t('files.newFolder')}</button>
+    <button onClick=${() => openLoaded(import('./dialogs.js'), 'NewFolder', { bucket, folder: prefix })}><${Icon} name="newFolder" /><span>${t('files.newFolder')}</span></button>
     <${Menu} label=${t('files.upload')} class="primary" items=${items}><${Icon} name="upload" />${t('files.upload')}<//>
     <input ref=${files} type="file" multiple hidden aria-label=${t('files.uploadFiles')} onChange=${choose} />
     <input ref=${folder} type="file" webkitdirectory hidden aria-label=${t('files.uploadFolder')} onChange=${choose} />

@@ -18,8 +18,14 @@ export const KINDS = {
 
 const BY_ENDING = new Map(Object.entries(KINDS).flatMap(([kind, endings]) => endings.split(' ').map(ending => [ending, kind])));
 
+/** @param {string} name */
+const kindOf = name => BY_ENDING.get(name.match(/\.([^.]+)$/)?.[1].toLowerCase() ?? '') ?? 'file';
+
+/** Whether a file is meant to be plain text. @param {string} name */
+export const isText = name => /\.(csv|log|markdown|md|tsv|txt)$/i.test(name) || kindOf(name) === 'code';
+
 /** @param {{ name: string, isFolder?: boolean }} properties */
 export function FileIcon({ name, isFolder }) {
-  const kind = isFolder ? 'folder' : (BY_ENDING.get(name.match(/\.([^.]+)$/)?.[1].toLowerCase() ?? '') ?? 'file');
+  const kind = isFolder ? 'folder' : kindOf(name);
   return html`<${Icon} name=${kind} class="kind" />`;
 }

@@ -3,7 +3,7 @@ import { html } from '../../vendor/preact.js';
 import { size } from '../../format.js';
 import { filesChanged, folderText, isFolderKey, topOf } from '../../places.js';
 import { t } from '../../text.js';
-import { Icon, Lazy, Menu, openMenu, Time } from '../../ui.js';
+import { Icon, Lazy, Menu, openMenu, ShortTime } from '../../ui.js';
 import { itemsFor, openLoaded } from './actions.js';
 import { startDrag } from './drag.js';
 import { breakable } from './layout.js';
@@ -98,7 +98,7 @@ export function List({ entries, place, selection, sort, setSort, note, more, dat
   const tile = entry => html`${selection && checkBox(selection, entry)}${title(entry)}${note && html`<small>${note(entry)}</small>`}${menu(entry)}`;
   /** @param {Entry} entry */
   const row = entry => {
-    const date = entry.modified && html`<${Time} date=${entry.modified} />`;
+    const date = entry.modified && html`<${ShortTime} date=${entry.modified} />`;
     const when = dateTitle && html`<span class="on-phone">${date} · </span>`;
     const amount = entry.isFolder ? '' : entry.isDeleted ? t('files.wasDeleted') : size(entry.size);
     return html`${selection && checkCell(selection, entry)}

@@ -21,7 +21,9 @@ export function Preview({ files, first, place, close }) {
         title: t(action.title),
         run: () => leave(() => action.run([file], place)),
       }));
-    return html`<button onClick=${() => download(place.bucket, file)}><${Icon} name="download" />${t('visit.download')}</button>
+    const edit = items().find(({ id }) => id === 'edit');
+    return html`${edit && html`<button aria-label=${edit.title} title=${edit.title} onClick=${edit.run}><${Icon} name="edit" /></button>`}
+      <button onClick=${() => download(place.bucket, file)}><${Icon} name="download" />${t('visit.download')}</button>
       <${Menu} label=${t('files.actions')} items=${items} />`;
   };
   return html`<${Viewer} bucket=${place.bucket} files=${files} first=${first} tools=${tools} close=${close} />`;

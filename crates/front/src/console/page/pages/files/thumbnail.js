@@ -1,6 +1,7 @@
 /** Small pictures of files. The server makes them when they are first asked for, so the page asks only for those near the screen. */
 import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from '../../vendor/preact.js';
 import { send } from '../../client.js';
+import { Icon } from '../../icons.js';
 import { session } from '../../session.js';
 import { FileIcon } from './kinds.js';
 
@@ -11,8 +12,11 @@ const [PARALLEL, ATTEMPTS, KEPT, SOURCE_BYTES_MAX] = [4, 5, 1000, 64 << 20];
 /** A file that is on the screen for a shorter time is only passing by, in milliseconds. */
 export const PASSING = 80;
 
-/** Whether the server can make a picture of a file. @param {Entry} file */
-export const hasThumbnail = ({ key, size, isDeleted }) => /\.(bmp|gif|jpe?g|png|webp)$/i.test(key) && size > 0 && size <= SOURCE_BYTES_MAX && !isDeleted;
+const PICTURE = /\.(avif|bmp|gif|hei[cf]|jpe?g|png|tiff?|webp)$/i;
+const FILM = /\.(m4v|mkv|mov|mp4|webm)$/i;
+
+/** Whether to ask for a picture of a file. Some formats need programs that the server may lack. @param {Entry} file */
+export const hasThumbnail = ({ key, size, isDeleted }) => (FILM.test(key) || (PICTURE.test(key) && size <= SOURCE_BYTES_MAX)) && size > 0 && !isDeleted;
 
 /** It changes with the content, and with the person who looks. @param {string} bucket @param {Entry} file */
 export const pictureId = (bucket, { key, size, etag }) => JSON.stringify([session()?.arn, bucket, key, size, etag]);
@@ -90,6 +94,7 @@ function Loaded({ bucket, entry, id }) {
   const address = useAddress(blob);
   return html`<i class=${blob === undefined ? 'thumb awaited' : 'thumb'} ref=${element}>
     ${address ? html`<img src=${address} alt="" draggable=${false} onError=${() => setBlob(null)} />` : html`<${FileIcon} name=${entry.name} />`}
+    ${address && FILM.test(entry.key) && html`<${Icon} name="play" />`}
   </i>`;
 }
 

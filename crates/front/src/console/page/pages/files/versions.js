@@ -5,6 +5,7 @@ import { size } from '../../format.js';
 import { pathText, places, topOf } from '../../places.js';
 import { t } from '../../text.js';
 import { Dialog, explain, Icon, Lazy, Menu, notify, Time, Trouble, useLoad } from '../../ui.js';
+import { openLoaded } from './actions.js';
 import { fileCall } from './calls.js';
 import { deleteVersion, restoreVersion } from './changes.js';
 import { download } from './download.js';
@@ -69,8 +70,13 @@ export function Versions({ entries: [entry], place, close }) {
       },
       error => notify(explain(error)),
     );
+  /** @param {Entry} version */
+  const tools = version => html`<button onClick=${() => download(place.bucket, version)}><${Icon} name="download" />${t('files.download')}</button>`;
+  /** @param {Entry} first */
+  const open = first => openLoaded(import('../preview/viewer.js'), 'Viewer', { bucket: place.bucket, files: data?.filter(version => !version.isDeleted), first, tools });
   /** @param {Entry} version @param {boolean} isLatest @returns {import('../../ui.js').MenuItem[]} */
   const items = (version, isLatest) => [
+    ...(version.isDeleted ? [] : [{ title: t('files.open'), icon: /** @type {const} */ ('file'), run: () => open(version) }]),
     ...(version.isDeleted ? [] : [{ title: t('files.download'), icon: /** @type {const} */ ('download'), run: () => download(place.bucket, version) }]),
     ...(version.isDeleted || isLatest ? [] : [{ title: t('files.restoreVersion'), icon: /** @type {const} */ ('restore'), run: () => after(restoreVersion(place.bucket, version)) }]),
     { title: t('files.deleteVersion'), icon: 'trash', isDangerous: true, run: () => after(deleteVersion(place.bucket, version)) },

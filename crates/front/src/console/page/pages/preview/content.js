@@ -2,18 +2,18 @@
  * Shows a file without running anything in it: SVG only as an image, HTML only as text. The server also forbids scripts in objects, in case
  * somebody opens one in a tab.
  */
-import { html, useEffect, useState } from '../../vendor/preact.js';
+import { html, useEffect, useMemo, useState } from '../../vendor/preact.js';
 import { link, s3 } from '../../client.js';
 import { t } from '../../text.js';
 import { Empty, Lazy, Trouble, useLoad } from '../../ui.js';
 import { decodeText } from './encodings.js';
 import { isReduced, Picture } from './picture.js';
 
-/** @typedef {{ key: string, name: string, size: number, modified?: string, etag?: string | null, isDeleted?: boolean }} Entry */
+/** @typedef {{ key: string, name: string, size: number, modified?: string, etag?: string | null, version?: string, isDeleted?: boolean }} Entry */
 
 const KINDS = /** @type {[string, RegExp][]} */ ([
-  ['image', /\.(avif|bmp|gif|ico|jpe?g|png|svg|webp)$/i],
-  ['video', /\.(m4v|mkv|mov|mp4|ogv|webm)$/i],
+  ['image', /\.(avif|bmp|gif|hei[cf]|ico|jpe?g|png|svg|tiff?|webp)$/i],
+  ['video', /\.(3gp|avi|flv|m4v|mkv|mov|mp4|mpe?g|ogv|rmvb|webm|wmv)$/i],
   ['audio', /\.(aac|flac|m4a|mp3|oga|ogg|opus|wav)$/i],
   ['pdf', /\.pdf$/i],
 ]);
@@ -27,17 +27,20 @@ const PDF_BYTES_MAX = 200 << 20;
 /** The link of a film is used as long as it plays, in seconds. */
 const LINK_SECONDS = 12 * 3600;
 
+/** @param {Entry} file @returns {Record<string, string>} */
+export const versionQuery = ({ version }) => (version ? { versionId: version } : {});
+
 /** @param {string} name */
 export const kindOf = name => KINDS.find(([, ending]) => ending.test(name))?.[0];
 
-/** @param {{ bucket: string, file: Entry, neighbours?: Entry[] }} properties the neighbours are likely to be shown next */
-export function Content({ bucket, file, neighbours = [] }) {
+/** @param {{ bucket: string, file: Entry, neighbours?: Entry[], onTrackEnd?: () => void }} properties the neighbours are likely to be shown next */
+export function Content({ bucket, file, neighbours = [], onTrackEnd }) {
   const kind = kindOf(file.name);
   if (file.size === 0) return html`<${Empty} icon="file" title=${t('preview.empty')} />`;
   if (kind === 'pdf' && navigator.pdfViewerEnabled && file.size <= PDF_BYTES_MAX) return html`<${Pdf} bucket=${bucket} file=${file} />`;
   if (kind === 'pdf') return html`<${Lazy} load=${() => import('./pdf.js')} bucket=${bucket} file=${file} />`;
   if (!kind) return html`<${Text} bucket=${bucket} file=${file} />`;
-  const original = html`<${Media} kind=${kind} bucket=${bucket} file=${file} />`;
+  const original = html`<${Media} ...${{ kind, bucket, file, onTrackEnd }} />`;
   return isReduced(file) ? html`<${Picture} ...${{ bucket, file, neighbours, original }} />` : original;
 }
 
@@ -45,32 +48,42 @@ const None = () => html`<${Empty} icon="file" title=${t('preview.none')} />`;
 
 /** The browser does not tell why it cannot show a file, so the server is asked whether it still gives it. @param {{ bucket: string, file: Entry, text: string }} properties */
 export function Unshown({ bucket, file, text }) {
-  const { error, isLoading } = useLoad(signal => s3('HEAD', bucket, file.key, { signal }), []);
+  const { error, isLoading } = useLoad(signal => s3('HEAD', bucket, file.key, { query: versionQuery(file), signal }), []);
   if (isLoading) return html`<p class="loading">${t('common.loading')}</p>`;
   return error ? html`<${Trouble} error=${error} />` : html`<${Empty} icon="file" title=${text} />`;
 }
 
-/** Images and films load their own data, films only the part that is played. @param {{ kind: string, bucket: string, file: Entry }} properties */
-function Media({ kind, bucket, file }) {
-  const [isBroken, setBroken] = useState(false);
-  const { data: source, error } = useLoad(async () => {
-    /** @type {Record<string, string>} */
-    const query = /\.svg$/i.test(file.name) ? { 'response-content-type': 'image/svg+xml' } : {};
-    return link(bucket, file.key, { query, seconds: LINK_SECONDS });
-  }, []);
-  if (error) return html`<${Trouble} error=${error} />`;
-  if (isBroken) return html`<${Unshown} bucket=${bucket} file=${file} text=${t('preview.broken')} />`;
-  const onError = () => setBroken(true);
-  if (!source) return null;
+/**
+ * Images and films load their own data, films only the part that is played. One player plays all tracks: phones start no new one without a tap.
+ * @param {{ kind: string, bucket: string, file: Entry, onTrackEnd?: () => void }} properties
+ */
+function Media({ kind, bucket, file, onTrackEnd }) {
+  const [broken, setBroken] = useState('');
+  const [isSoundOnly, setSoundOnly] = useState(false);
+  // Not in an effect, which waits for a frame that a hidden tab does not draw.
+  const { source, error } = useMemo(() => {
+    const query = { ...versionQuery(file), ...(/\.svg$/i.test(file.name) && { 'response-content-type': 'image/svg+xml' }) };
+    try {
+      return { source: link(bucket, file.key, { query, seconds: LINK_SECONDS }) };
+    } catch (error) {
+      return { error };
+    }
+  }, [file.key, file.version]);
+  if (!source) return html`<${Trouble} error=${error} />`;
+  if (broken === source) return html`<${Unshown} bucket=${bucket} file=${file} text=${t(kind === 'video' ? 'preview.unplayable' : 'preview.broken')} />`;
+  const onError = () => setBroken(source);
   if (kind === 'image') return html`<img src=${source} alt=${file.name} onError=${onError} />`;
-  if (kind === 'audio') return html`<audio src=${source} aria-label=${file.name} controls autoplay onError=${onError} />`;
-  return html`<video src=${source} aria-label=${file.name} controls autoplay onError=${onError} />`;
+  if (kind === 'audio') return html`<audio src=${source} aria-label=${file.name} controls autoplay onError=${onError} onEnded=${onTrackEnd} />`;
+  /** A browser without a decoder for the picture plays the sound, and reports no error. @param {{ target: HTMLVideoElement }} event */
+  const measure = ({ target }) => setSoundOnly(target.videoWidth === 0);
+  return html`${isSoundOnly && html`<p class="caution" role="alert">${t('preview.soundOnly')}</p>`}
+    <video src=${source} aria-label=${file.name} controls autoplay onError=${onError} onLoadedData=${measure} onResize=${measure} />`;
 }
 
 /** @param {{ bucket: string, file: Entry }} properties */
 function Pdf({ bucket, file }) {
   const { data, error } = useLoad(async signal => {
-    const content = await (await s3('GET', bucket, file.key, { signal })).arrayBuffer();
+    const content = await (await s3('GET', bucket, file.key, { query: versionQuery(file), signal })).arrayBuffer();
     // With this type, the browser shows it as a PDF whatever it is.
     return URL.createObjectURL(new Blob([content], { type: 'application/pdf' }));
   }, []);
@@ -92,7 +105,8 @@ async function viewOf(name) {
 function Text({ bucket, file }) {
   const isCut = file.size > TEXT_BYTES;
   const { data, error } = useLoad(async signal => {
-    const [reply, View] = await Promise.all([s3('GET', bucket, file.key, { headers: { range: `bytes=0-${TEXT_BYTES - 1}` }, signal }), viewOf(file.name)]);
+    const options = { query: versionQuery(file), headers: { range: `bytes=0-${TEXT_BYTES - 1}` }, signal };
+    const [reply, View] = await Promise.all([s3('GET', bucket, file.key, { ...options, cache: 'no-store' }), viewOf(file.name)]);
     return { View, text: decodeText(new Uint8Array(await reply.arrayBuffer()), isCut) };
   }, []);
   if (error) return html`<${Trouble} error=${error} />`;

@@ -2,7 +2,7 @@
 import { language } from '../../text.js';
 
 /** Characters that no text has. */
-const BINARY = /[\0-\x08\x0e-\x1a]/;
+export const BINARY = /[\0-\x08\x0e-\x1a]/;
 
 /** Most bytes are valid in both encodings. But Western accents stand alone within words, and Chinese characters in rows. @param {Uint8Array} bytes */
 function looksChinese(bytes) {

@@ -5,7 +5,7 @@ import { link } from '../../client.js';
 import { t } from '../../text.js';
 import { Empty, useLoad } from '../../ui.js';
 import { useNear } from '../files/thumbnail.js';
-import { Unshown } from './content.js';
+import { Unshown, versionQuery } from './content.js';
 
 /** @typedef {import('../../vendor/pdf.js').PdfDocument} PdfDocument */
 
@@ -65,7 +65,7 @@ function Sheet({ pdf, number, ratio }) {
 /** @param {{ bucket: string, file: import('./content.js').Entry }} properties */
 export default function PdfPages({ bucket, file }) {
   const { data, error } = useLoad(async signal => {
-    const task = getDocument({ ...OPTIONS, url: link(bucket, file.key, { seconds: LINK_SECONDS }) });
+    const task = getDocument({ ...OPTIONS, url: link(bucket, file.key, { query: versionQuery(file), seconds: LINK_SECONDS }) });
     signal.addEventListener('abort', () => task.destroy());
     const pdf = await task.promise;
     const { width, height } = (await pdf.getPage(1)).getViewport({ scale: 1 });

@@ -6,16 +6,16 @@ import { fetchPicture, hasThumbnail, keep, PASSING, pictureId, thumbnails, useAd
 
 /** @typedef {import('./content.js').Entry} Entry */
 
-/** Other formats than JPEG can be transparent or animated, so files up to this size are shown as they are. */
-const ORIGINAL_BYTES_MAX = 2 << 20;
+/** These formats can be transparent or animated, so files up to this size are shown as they are. */
+const [DRAWING, ORIGINAL_BYTES_MAX] = [/\.(avif|bmp|png|webp)$/i, 2 << 20];
 
 const KEPT = 12;
 
 /** @type {Map<string, Promise<Blob>>} */
 const pictures = new Map();
 
-/** Whether a smaller picture is shown in place of a file. @param {Entry} file */
-export const isReduced = file => hasThumbnail(file) && (/\.jpe?g$/i.test(file.key) || (file.size > ORIGINAL_BYTES_MAX && !/\.gif$/i.test(file.key)));
+/** Whether a smaller picture is shown in place of a file. The server has none of older versions. @param {Entry} file */
+export const isReduced = file => hasThumbnail(file) && !file.version && (/\.(hei[cf]|jpe?g|tiff?)$/i.test(file.key) || (file.size > ORIGINAL_BYTES_MAX && DRAWING.test(file.key)));
 
 /** @param {string} bucket @param {Entry} file */
 function load(bucket, file) {

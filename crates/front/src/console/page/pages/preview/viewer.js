@@ -93,6 +93,8 @@ export function Viewer({ bucket, files, first, tools, close }) {
   const swipe = useSwipe(turn);
   const isGallery = ['image', 'video'].includes(kindOf(first.name) ?? '');
   const neighbours = [files[index + 1], files[index - 1]].filter(Boolean);
+  const isTrack = (/** @type {T} */ { name, size }) => kindOf(name) === 'audio' && size > 0;
+  const onTrackEnd = () => setFile(files.slice(index + 1).find(next => isTrack(next) && next.key !== file.key) ?? file);
   return html`<${Dialog} title=${file.name} class=${isGallery ? 'preview viewer gallery' : 'preview viewer'} onClose=${() => leave()}>
     <div class="tools">
       <small class="grow">${count(index + 1)} / ${count(files.length)}<span> · ${size(file.size)}${file.modified && html` · <${Time} date=${file.modified} />`}</span></small>
@@ -100,6 +102,6 @@ export function Viewer({ bucket, files, first, tools, close }) {
       <button class="plain turn" aria-label=${t('preview.next')} disabled=${index === files.length - 1} onClick=${() => go(1)}><${Icon} name="next" /></button>
       ${tools(file, leave)}
     </div>
-    <div class="stage" ...${swipe}><${Content} key=${file.key} ...${{ bucket, file, neighbours }} /></div>
+    <div class="stage" ...${swipe}><${Content} key=${isTrack(file) ? 'player' : `${file.version}/${file.key}`} ...${{ bucket, file, neighbours, onTrackEnd }} /></div>
   <//>`;
 }

@@ -1,7 +1,7 @@
 /** The files of a shared folder. Only the rows near the visible part are in the document. */
 import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from '../../vendor/preact.js';
-import { size } from '../../format.js';
-import { language, t } from '../../text.js';
+import { byName, size } from '../../format.js';
+import { t } from '../../text.js';
 import { Empty, Icon } from '../../ui.js';
 import Grid from '../files/grid.js';
 import { breakable, useLayout } from '../files/layout.js';
@@ -39,8 +39,7 @@ function useEntries(bucket, prefix, onError) {
 
 /** Folders first. A list of several pages keeps the order of the server, so that rows stay where they are while it grows. @param {Entry[]} entries */
 function arrange(entries) {
-  const { compare } = new Intl.Collator(language, { numeric: true });
-  const sorted = entries.length < 999 ? entries.toSorted((a, b) => compare(a.name, b.name)) : entries;
+  const sorted = entries.length < 999 ? entries.toSorted(byName()) : entries;
   const files = sorted.filter(entry => !entry.isFolder);
   return { files, rows: sorted.filter(entry => entry.isFolder).concat(files) };
 }

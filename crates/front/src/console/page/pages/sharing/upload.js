@@ -3,7 +3,7 @@ import { html, useLayoutEffect, useState } from '../../vendor/preact.js';
 import { call } from '../../client.js';
 import { personName } from '../../format.js';
 import { t } from '../../text.js';
-import { Icon } from '../../ui.js';
+import { Icon, isTouch } from '../../ui.js';
 import { collectFiles, filesOf } from '../../uploads/collect.js';
 import { enqueue, isActive, onChange, uploads } from '../../uploads/queue.js';
 import { roomOfLink } from '../../uploads/room.js';
@@ -45,7 +45,7 @@ export function Upload({ visit, token, password }) {
         event.preventDefault();
         setOver(true);
       }} onDragLeave=${() => setOver(false)} onDrop=${drop}>
-      <${Icon} name="upload" /><p>${t('visit.dropHere')}</p>
+      <${Icon} name="upload" /><p>${t(isTouch() ? 'visit.tapChoose' : 'visit.dropHere')}</p>
       <div class="row">${choose(false)}${choose(true)}</div>
     </div>
     ${done > 0 && !isActive() && html`<p class="arrived" role="status"><${Icon} name="check" />${t('visit.uploaded', { number: done })}</p>`}`;
