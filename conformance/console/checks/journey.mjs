@@ -72,7 +72,7 @@ async function photos(visitor) {
   await visitor.click(PHOTOS[299]);
   await visitor.sees("300 / 300");
   await page.keyboard.press("ArrowLeft");
-  await visitor.until(async () => assert.equal(await page.getByRole("img", { name: PHOTOS[298] }).evaluate((/** @type {any} */ image) => Math.max(image.naturalWidth, image.naturalHeight)), 2000), 60);
+  await visitor.until(async () => assert.equal(await page.getByRole("img", { name: PHOTOS[298] }).evaluate((/** @type {any} */ image) => Math.max(image.naturalWidth, image.naturalHeight)), 2048), 60);
   await visitor.isAccessible();
   await visitor.answer("Close");
   await visitor.click("Show as a list");

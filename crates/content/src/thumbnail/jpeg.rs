@@ -46,7 +46,6 @@ pub(super) fn decode(file: &[u8], size: ThumbnailSize) -> Option<DecodedPicture>
     };
     decoder.set_options(options.jpeg_set_out_colorspace(output).jpeg_set_scale(scale));
     let pixels = pixels_of(decoder.decode().ok()?, decoder.output_dimensions()?, output)?;
-    let target = if pixels.width() < target.0 { (pixels.width(), pixels.height()) } else { target };
     Some(DecodedPicture { pixels, target, orientation, profile })
 }
 

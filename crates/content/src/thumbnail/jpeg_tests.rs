@@ -22,7 +22,7 @@ fn grey(width: u16, height: u16) -> Vec<u8> {
 #[test]
 fn a_photo_is_decoded_at_the_smallest_sufficient_scale() {
     for (file, size, width, target) in [
-        (grey(16_320, 12_240), ThumbnailSize::Large, 2040, (2040, 1530)),
+        (grey(16_320, 12_240), ThumbnailSize::Large, 2040, (2048, 1536)),
         (grey(4032, 3024), ThumbnailSize::Small, 504, (427, 320)),
         (grey(400, 320), ThumbnailSize::Small, 400, (400, 320)),
     ] {

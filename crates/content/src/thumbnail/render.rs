@@ -38,7 +38,7 @@ pub(super) fn render(file: &[u8], size: ThumbnailSize) -> Option<Vec<u8>> {
         ImageFormat::Jpeg => jpeg::decode(file, size)?,
         format => decode_whole(file, format, size)?,
     };
-    let mut picture = shrunk(decoded.pixels, decoded.target);
+    let mut picture = resized(decoded.pixels, decoded.target);
     picture.apply_orientation(decoded.orientation.unwrap_or(Orientation::NoTransforms));
     let picture = colour::in_srgb(picture, decoded.profile.as_ref())?;
     let (mut jpeg, quality) = (Vec::new(), if size == ThumbnailSize::Small { 70 } else { 85 });
@@ -61,7 +61,7 @@ fn decode_whole(file: &[u8], format: ImageFormat, size: ThumbnailSize) -> Option
 }
 
 /// Averages whole pixels, which is fast. Below a factor of two that leaves steps in edges, so it interpolates if the memory allows.
-fn shrunk(picture: DynamicImage, (width, height): (u32, u32)) -> DynamicImage {
+fn resized(picture: DynamicImage, (width, height): (u32, u32)) -> DynamicImage {
     let buffered = u64::from(picture.width()) * u64::from(height);
     if (picture.width(), picture.height()) == (width, height) {
         picture
