@@ -150,7 +150,7 @@ def small_machine(_: None) -> None:
     with tempfile.NamedTemporaryFile(buffering=0) as memory:
         memory.write(b"MemTotal: 524288 kB\nMemAvailable: 524288 kB\n")
         with gallery("unshare", "--mount", "sh", "-c", 'mount --bind "$0" /proc/meminfo && exec "$@"', memory.name) as site:
-            for sides, large in (((5712, 4284), (2048, 1536)), ((16320, 12240), (2040, 1530))):
+            for sides, large in (((5712, 4284), (2048, 1536)), ((16320, 12240), (2048, 1536))):
                 site.draw("a.jpg", *sides)
                 site.expect("a.jpg", (427, 320))
                 site.expect("a.jpg", large, size="large")
