@@ -386,21 +386,22 @@ async fn authorize_change(
 
 /// DeleteAccessKey.
 pub async fn delete(call: &IamContext<'_>, owner: &TargetUser, id: &str) -> Result<(), Error> {
-    // `holdall user revoke` does not apply to root users, who end a leak by deleting keys or replacing their secrets.
-    delete_with(call, owner, id, *owner == TargetUser::Root).await
+    delete_with(call, owner, id, None).await
 }
 
-/// Deletes a key. If it `may_have_leaked`, no setup file brings its secret back.
+/// Deletes a key, which the caller may create again with `next_secret`. No setup file brings back any other secret of a root
+/// user: `holdall user revoke` does not apply to them, so they end a leak this way.
 pub(crate) async fn delete_with(
     call: &IamContext<'_>,
     owner: &TargetUser,
     id: &str,
-    may_have_leaked: bool,
+    next_secret: Option<&Secret>,
 ) -> Result<(), Error> {
     call.change(async |transaction| {
         owner.find(transaction).await?;
         let key = read(transaction, owner, id).await?;
-        if may_have_leaked {
+        let stays = |next| call.service.decrypt_secret(id, &key.secret).is_ok_and(|old| old.matches(next));
+        if *owner == TargetUser::Root && !next_secret.is_some_and(stays) {
             compromise::record_key(transaction, id, &key);
         }
         transaction.does("iam:DeleteAccessKey")?;

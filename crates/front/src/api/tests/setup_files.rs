@@ -172,3 +172,22 @@ async fn no_file_brings_back_an_earlier_secret_of_any_root_user() {
         assert!(!access_key::matches(&call, id, &leaked.secret, None).await.unwrap(), "{name}");
     }
 }
+
+#[actix_rt::test]
+async fn a_root_secret_that_a_file_has_replaced_stays_revoked() {
+    let server = Server::with_file().await;
+    let policy =
+        r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"*"}]}"#;
+    for (secret, policy, works) in [
+        ("leaked-secret", None, true),
+        ("second-secret", None, true),
+        ("leaked-secret", None, false),
+        ("second-secret", Some(policy), true),
+    ] {
+        server
+            .apply(json!({ "key": [{ "access_key": "OWN", "secret_key": secret, "policy": policy }] }))
+            .await
+            .unwrap();
+        assert_eq!(server.reads(&caller("OWN", secret, None)).await, works, "{secret}");
+    }
+}

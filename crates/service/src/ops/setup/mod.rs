@@ -224,7 +224,8 @@ impl<'a> SetupRun<'a> {
             }
             // Otherwise a run that stops after the deletion would leave a key that counts as revoked.
             key.set_applied(&self.call(RECORD_KEY, account)?, false).await?;
-            access_key::delete_with(&self.call("iam:DeleteAccessKey", account)?, owner, id, false).await?;
+            access_key::delete_with(&self.call("iam:DeleteAccessKey", account)?, owner, id, Some(secret))
+                .await?;
         }
         let new = access_key::CreateAccessKeyInput {
             given: Some((id.to_owned(), secret.clone())),
