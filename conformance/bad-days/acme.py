@@ -142,6 +142,27 @@ def renewal(_: None) -> None:
         await_problem(place, "check the clock")
 
 
+@check("an operator replaces a leaked key, and a certificate that is not yet valid is reported")
+def replacement(_: None) -> None:
+    with scratch() as (folder, ends):
+        place = Place(folder / "site", ends)
+        authority = Authority(folder, ends, place.server.port)
+        leaked = authority.serve(place, SECOND, HOLDALL_ACME_NAMES=SECOND)
+        await_health(place)
+        authority.process.kill()
+        place.type("holdall job start acme")
+        for name in (SITE, SECOND):
+            await_problem(place, f"no new certificate for {name}")
+        authority.start()
+        place.type("holdall job start acme")
+        await_health(place)
+        until("the new certificate", lambda: authority.certificate(place, SECOND) not in (b"", leaked))
+        place.server.stop()
+        true("tls.certificate" in place.type("HOLDALL_TLS_ADMIN=true holdall serve $VOLUMES", code=2), "no plain admin listener by surprise")
+        authority.serve(place, **shifted_clock() | {"FAKETIME": "-1d"})
+        await_problem(place, "not yet valid")
+
+
 @check("a failed validation is named, and a restart does not repeat it")
 def unreachable_site(_: None) -> None:
     with scratch() as (folder, ends):

@@ -73,7 +73,9 @@ impl CertificateJob {
         self.store.metrics().certificates(&ends.collect::<Vec<_>>());
         match reloaded.map_err(|error| format!("{error}; the previous certificate stays in use"))? {
             Reload::Changed => tracing::info!("new connections use the new certificate files"),
-            Reload::Unchanged if is_requested => tracing::info!("the certificate files have not changed"),
+            Reload::Unchanged if is_requested && self.source.acme.is_none() => {
+                tracing::info!("the certificate files have not changed")
+            }
             Reload::Unchanged => {}
         }
         let now = self.store.now();

@@ -3,9 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use zeroize::Zeroizing;
+
 use super::AcmeSite;
 use super::LOAD_INTERVAL;
 use super::NameState;
+use super::all_of;
 use super::schedule;
 use holdall_core::client::acme;
 use holdall_core::client::acme::AcmeError;
@@ -37,94 +40,137 @@ pub(in crate::server) struct AcmeJob {
 }
 
 impl AcmeJob {
-    async fn keep_current(&self, rows: CertificateRows<'_>, is_requested: bool) -> Result<(), Error> {
+    /// A request of the operator ends the pause of the orders that are due. If none is, it replaces all keys.
+    async fn pass(&self, is_requested: bool) -> Result<(), Error> {
         let is_primary = self.store.role().current().await?.is_primary();
-        let renewed = self.renew_if_due(rows, is_primary, is_requested).await;
-        let NameState { published, current, .. } = self.site.load_name(rows).await?;
-        if let Some((current, _)) =
-            current.filter(|(current, _)| is_primary && published.as_ref() != Some(current))
-        {
-            rows.publish(&current).await?;
+        if is_requested {
+            self.replace_all_unless_due(is_primary).await?;
         }
-        renewed
+        let mut problems = Vec::new();
+        for rows in self.names() {
+            let problem = self.keep_current(rows, is_primary, is_requested).await;
+            problems.extend(problem.unwrap_or_else(|error| Some(format!("{}: {error}", rows.name))));
+        }
+        all_of(&problems)
     }
 
-    async fn renew_if_due(
+    fn names(&self) -> impl Iterator<Item = CertificateRows<'_>> {
+        self.site.settings.names.iter().map(|name| CertificateRows { store: &self.store, name })
+    }
+
+    fn is_due(&self, state: &NameState, is_primary: bool) -> bool {
+        let now = self.store.now();
+        let is_fresh =
+            |validity| schedule::is_valid(&validity, now) && now < schedule::renewal(&validity, is_primary);
+        state.orders.is_replacing || !state.validity(&self.site.settings.directory).is_some_and(is_fresh)
+    }
+
+    async fn replace_all_unless_due(&self, is_primary: bool) -> Result<(), Error> {
+        for rows in self.names() {
+            if self.is_due(&self.site.load_name(rows).await?, is_primary) {
+                return Ok(());
+            }
+        }
+        for rows in self.names() {
+            let certificate = rows.orders().await?.certificate;
+            rows.set_orders(&OrderHistory { certificate, is_replacing: true, ..OrderHistory::default() })
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the reason why a name is still due.
+    async fn keep_current(
         &self,
         rows: CertificateRows<'_>,
         is_primary: bool,
         is_requested: bool,
-    ) -> Result<(), Error> {
-        let NameState { mut orders, current, .. } = self.site.load_name(rows).await?;
-        let (directory, now) = (&self.site.settings.directory, self.store.now());
-        let current = current.filter(|(stored, _)| stored.directory == *directory);
-        let validity = current.map(|(_, parsed)| parsed.valid_from..parsed.expiry.valid_until);
-        if validity.as_ref().is_some_and(|validity| now < schedule::renewal(validity, is_primary)) {
-            return Ok(());
+    ) -> Result<Option<String>, Error> {
+        let (directory, name, mut state) =
+            (&self.site.settings.directory, rows.name, self.site.load_name(rows).await?);
+        let may_order = is_requested
+            || state.orders.directory != *directory
+            || schedule::may_order(&state.orders, state.validity(directory).as_ref(), self.store.now());
+        if may_order && self.is_due(&state, is_primary) {
+            self.attempt(rows, state).await?;
+            state = self.site.load_name(rows).await?;
         }
-        if orders.directory != *directory {
-            let key = acme::new_account_key().map_err(|error| Error::internal("ACME", error.to_string()))?;
-            let (directory, account_key, certificate) = (directory.clone(), key.into(), orders.certificate);
-            orders = OrderHistory { directory, account_key, certificate, ..OrderHistory::default() };
+        if let Some((current, _)) = &state.current
+            && is_primary
+            && state.published.as_ref() != Some(current)
+        {
+            rows.publish(current).await?;
         }
-        if is_requested || schedule::may_order(&orders, validity.as_ref(), now) {
-            self.attempt(rows, &mut orders).await?;
-            if orders.failures == 0 {
-                return Ok(());
-            }
-        }
-        Err(Error::internal(
-            "ACME",
-            match orders.failures {
-                0 => format!(
-                    "the new certificate of {} is already due for renewal; check the clock",
-                    rows.name
-                ),
-                _ => format!(
-                    "no new certificate for {} from {directory}: {}; `holdall job start acme` tries again now",
-                    rows.name, orders.last_error
-                ),
-            },
-        ))
+        Ok(self.is_due(&state, is_primary).then(|| match state.orders.failures {
+            0 => format!("the new certificate of {name} is not yet valid, or already due for renewal; check the clock"),
+            _ => format!(
+                "no new certificate for {name} from {directory}: {} (`holdall job start acme` tries again now)",
+                state.orders.last_error
+            ),
+        }))
     }
 
     /// Places one order, and records its outcome. It first counts as failed, so a server that keeps crashing pauses too.
-    async fn attempt(&self, rows: CertificateRows<'_>, orders: &mut OrderHistory) -> Result<(), Error> {
+    async fn attempt(
+        &self,
+        rows: CertificateRows<'_>,
+        NameState { mut orders, current, .. }: NameState,
+    ) -> Result<(), Error> {
+        if orders.directory != self.site.settings.directory {
+            let key = acme::new_account_key().map_err(|error| Error::internal("ACME", error.to_string()))?;
+            (orders.directory, orders.account_key, orders.failures) =
+                (self.site.settings.directory.clone(), key.into(), 0);
+        }
         (orders.ordered, orders.failures) = (Some(self.store.now()), orders.failures.saturating_add(1));
         (orders.challenge, orders.last_error) = (None, "the order was interrupted".to_owned());
-        rows.set_orders(orders).await?;
+        rows.set_orders(&orders).await?;
         let late = |_| Err(AcmeError::Other("the authority did not finish the order in time".into()));
-        match timer::timeout(ORDER_MAX, self.order(rows, orders)).await.unwrap_or_else(late) {
+        let ordered = timer::timeout(ORDER_MAX, self.order(rows, &orders)).await.unwrap_or_else(late);
+        match ordered.and_then(|pem| self.successor(rows.name, pem, current)) {
             Ok(certificate) => {
                 tracing::info!(name = rows.name, authority = orders.directory, "obtained a certificate");
-                (orders.certificate, orders.failures, orders.last_error) =
-                    (Some(certificate), 0, String::new());
+                (orders.certificate, orders.failures, orders.is_replacing) = (Some(certificate), 0, false);
             }
             Err(error) => {
                 orders.last_error =
                     error.to_string().replace(char::is_control, " ").chars().take(ERROR_CHARS_MAX).collect();
             }
         }
-        rows.set_orders(orders).await
+        rows.set_orders(&orders).await
     }
 
     async fn order(
         &self,
         rows: CertificateRows<'_>,
         orders: &OrderHistory,
-    ) -> Result<StoredCertificate, AcmeError> {
+    ) -> Result<Zeroizing<String>, AcmeError> {
         let present = async |digest| {
             let presented =
                 self.present(rows, OrderHistory { challenge: Some(digest), ..orders.clone() }).await;
             presented.map_err(|error| AcmeError::Other(error.to_string().into()))
         };
         let order = || acme::order(&orders.directory, &orders.account_key, rows.name, &present);
-        let pem = match order().await {
-            Err(error) if acme::is_bad_nonce(&error) => order().await?,
-            outcome => outcome?,
-        };
-        IssuedCertificate::parse(rows.name, &pem).map_err(|error| AcmeError::Other(error.into()))?;
-        Ok(StoredCertificate { directory: orders.directory.clone(), pem })
+        match order().await {
+            Err(error) if acme::is_bad_nonce(&error) => order().await,
+            outcome => outcome,
+        }
+    }
+
+    /// Accepts a new certificate, unless clients would refuse it while they accept the current one.
+    fn successor(
+        &self,
+        name: &str,
+        pem: Zeroizing<String>,
+        current: Option<(StoredCertificate, IssuedCertificate)>,
+    ) -> Result<StoredCertificate, AcmeError> {
+        let new = IssuedCertificate::parse(name, &pem).map_err(|error| AcmeError::Other(error.into()))?;
+        let (now, (stored, old)) = (self.store.now(), current.unzip());
+        let is_valid = |certificate| schedule::is_valid(&schedule::validity(&certificate), now);
+        if old.is_some_and(is_valid) && !is_valid(new) {
+            return Err(AcmeError::Other("the new certificate is not valid now; check the clock".into()));
+        }
+        let obtained = stored.map_or(now, |old| now.max(old.obtained.plus(Duration::from_millis(1))));
+        Ok(StoredCertificate { directory: self.site.settings.directory.clone(), obtained, pem })
     }
 
     /// Stores a challenge, and gives the other servers time to read it, because the authority can reach any of them.
@@ -152,13 +198,6 @@ impl Job for AcmeJob {
     }
 
     fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {
-        Box::pin(async move {
-            let (is_requested, mut outcome) = (control.take_request(), Ok(()));
-            for name in &self.site.settings.names {
-                let rows = CertificateRows { store: &self.store, name };
-                outcome = outcome.and(self.keep_current(rows, is_requested).await);
-            }
-            outcome.map(|()| Step::Idle)
-        })
+        Box::pin(async { self.pass(control.take_request()).await.map(|()| Step::Idle) })
     }
 }

@@ -7,9 +7,11 @@
 mod job;
 mod schedule;
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use holdall_core::base::Timestamp;
 use holdall_core::config::acme::AcmeSettings;
 use holdall_core::tls::IssuedCertificate;
 use holdall_core::tls::IssuedCertificates;
@@ -35,21 +37,30 @@ pub(super) struct AcmeSite {
 struct NameState {
     orders: OrderHistory,
     published: Option<StoredCertificate>,
-    /// The certificate that expires last. One of another authority is used only until the configured one has issued one.
+    /// The newest certificate. One of another authority is used only until the configured one has issued one.
     current: Option<(StoredCertificate, IssuedCertificate)>,
+}
+
+impl NameState {
+    /// Returns the lifetime of the current certificate, if this authority has issued it.
+    fn validity(&self, directory: &str) -> Option<Range<Timestamp>> {
+        let (stored, parsed) = self.current.as_ref()?;
+        (stored.directory == directory).then(|| schedule::validity(parsed))
+    }
 }
 
 impl AcmeSite {
     /// Gives the listeners the stored certificates and challenges. Fails if a name has no certificate.
     pub(super) async fn load(&self, store: &Store) -> Result<(), Error> {
-        let mut outcome = Ok(());
+        let mut missing = Vec::new();
         for name in &self.settings.names {
-            let missing =
-                || Error::internal("ACME", format!("{name} has no certificate yet; the job acme obtains it"));
-            let loaded = self.load_name(CertificateRows { store, name }).await;
-            outcome = outcome.and(loaded.and_then(|state| state.current.map(drop).ok_or_else(missing)));
+            match self.load_name(CertificateRows { store, name }).await {
+                Ok(NameState { current: Some(_), .. }) => {}
+                Ok(_) => missing.push(format!("{name} has no certificate yet")),
+                Err(error) => missing.push(format!("{name}: {error}")),
+            }
         }
-        outcome
+        all_of(&missing)
     }
 
     async fn load_name(&self, rows: CertificateRows<'_>) -> Result<NameState, Error> {
@@ -57,13 +68,19 @@ impl AcmeSite {
         let parse = |stored: &StoredCertificate| {
             Some((stored.clone(), IssuedCertificate::parse(rows.name, &stored.pem).ok()?))
         };
-        let current =
-            published.iter().chain(&orders.certificate).filter_map(parse).max_by_key(|(stored, parsed)| {
-                (stored.directory == self.settings.directory, parsed.expiry.valid_until)
-            });
+        let current = published
+            .iter()
+            .chain(&orders.certificate)
+            .filter_map(parse)
+            .max_by_key(|(stored, _)| (stored.directory == self.settings.directory, stored.obtained));
         let served =
             self.served.set(rows.name, current.as_ref().map(|(_, parsed)| parsed.clone()), orders.challenge);
         served.map_err(|error| Error::internal("ACME", error.to_string()))?;
         Ok(NameState { orders, published, current })
     }
+}
+
+/// Reports the problems of all names, so that one does not hide the others.
+fn all_of(problems: &[String]) -> Result<(), Error> {
+    if problems.is_empty() { Ok(()) } else { Err(Error::internal("ACME", problems.join("; "))) }
 }

@@ -4,6 +4,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use holdall_core::base::Timestamp;
+use holdall_core::tls::IssuedCertificate;
 use holdall_store::store::certificates::OrderHistory;
 
 /// Pause after one failure. It doubles with each further one.
@@ -12,6 +13,17 @@ const RETRY_MAX: Duration = Duration::from_secs(6 * 3600);
 
 /// Pause after a success. To a clock that is far ahead, each new certificate looks expired.
 const REORDER_MIN: Duration = Duration::from_secs(2 * 86_400);
+
+/// The clock of an authority may be ahead by this much.
+const SKEW_MAX: Duration = Duration::from_secs(300);
+
+pub(super) const fn validity(certificate: &IssuedCertificate) -> Range<Timestamp> {
+    certificate.valid_from..certificate.expiry.valid_until
+}
+
+pub(super) fn is_valid(validity: &Range<Timestamp>, now: Timestamp) -> bool {
+    validity.start <= now.plus(SKEW_MAX) && now < validity.end
+}
 
 /// Returns the time from which a certificate is renewed. A standby waits longer, because its primary usually sends the new one.
 pub(super) fn renewal(validity: &Range<Timestamp>, is_primary: bool) -> Timestamp {

@@ -63,6 +63,12 @@ pub(super) fn apply(loaded: &mut Loaded) -> Vec<String> {
             vec![all_addresses(port).to_string()],
             &origin,
         ));
+        problems.extend(load::apply_default(loaded, "tls.admin", vec!["false".to_owned()], &origin));
+        if loaded.config.tls.admin {
+            problems.push(
+                "tls.admin needs tls.certificate, because the admin listener does not use ACME".to_owned(),
+            );
+        }
     }
     // Commands of MinIO give the console the port of the admin listener.
     let of_console = loaded.origin("console.address").filter(|origin| matches!(origin, Origin::Flag(_)));

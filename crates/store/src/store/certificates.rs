@@ -21,6 +21,8 @@ const PURPOSE: &str = "acme";
 pub struct StoredCertificate {
     /// URL of the directory of its authority.
     pub directory: String,
+    /// Later than that of the certificate that it replaces, whatever the clock says.
+    pub obtained: Timestamp,
     /// Private key and chain.
     pub pem: Zeroizing<String>,
 }
@@ -34,6 +36,8 @@ pub struct OrderHistory {
     pub account_key: Zeroizing<Vec<u8>>,
     /// Beginning of the last order.
     pub ordered: Option<Timestamp>,
+    /// `true` until the certificate that an operator has asked for has arrived.
+    pub is_replacing: bool,
     /// Number of orders since the last success.
     pub failures: u32,
     pub last_error: String,
