@@ -154,7 +154,7 @@ pub async fn create(
         let limits = call.inherited_limits().await?;
         let (mut policies, is_own) = (limits.policies, derived_key::is_own(call, owner).await?);
         policies.extend(new.policy.clone());
-        check_count(transaction, owner, policies.is_empty()).await?;
+        check_count(&read_all(transaction, owner).await?, policies.is_empty())?;
         let entropy = call.service.entropy.as_ref();
         let make = || (id::access_key("AKIA", entropy), Secret::new(id::secret(entropy)));
         let (id, secret) = new.given.clone().unwrap_or_else(make);
@@ -217,12 +217,22 @@ pub fn check_import(call: &IamContext<'_>, id: &str, secret: &Secret) -> Result<
     Ok(())
 }
 
-async fn check_count(
-    transaction: &mut IamTransaction<'_>,
+/// Checks that the operator can create a key with this policy after deleting the one with this id.
+pub(crate) async fn check_replacement(
+    call: &IamContext<'_>,
     owner: &TargetUser,
-    is_plain: bool,
+    id: &str,
+    policy: Option<&String>,
 ) -> Result<(), Error> {
-    let keys = read_all(transaction, owner).await?;
+    if let Some(policy) = policy {
+        document::check(policy, PolicyType::Identity, POLICY_CHARS_MAX)?;
+    }
+    let mut others = read_all(&mut call.begin(), owner).await?;
+    others.retain(|key| key.id != id);
+    check_count(&others, policy.is_none())
+}
+
+fn check_count(keys: &[AccessKeyMetadata], is_plain: bool) -> Result<(), Error> {
     let count = keys.iter().filter(|key| key.record.policies.is_empty() == is_plain).count();
     match is_plain {
         true if count >= KEYS_MAX => Err(limit_exceeded("AccessKeysPerUser", KEYS_MAX)),

@@ -191,3 +191,21 @@ async fn a_root_secret_that_a_file_has_replaced_stays_revoked() {
         assert_eq!(server.reads(&caller("OWN", secret, None)).await, works, "{secret}");
     }
 }
+
+#[actix_rt::test]
+async fn a_key_stays_if_its_replacement_is_refused() {
+    let server = Server::with_file().await;
+    let all = json!({ "Statement": [{ "Effect": "Allow", "Action": "s3:*", "Resource": "*" }], "Version": "2012-10-17" }).to_string();
+    let key = |id, secret, policy: Option<&str>| json!({ "access_key": id, "secret_key": secret, "policy": policy });
+    let keys = [
+        key("ONE", "plain-secret", None),
+        key("TWO", "plain-secret", None),
+        key("OWN", "first-secret", Some(&all)),
+    ];
+    server.apply(json!({ "key": keys })).await.unwrap();
+    // Without a policy, it would be the third plain key.
+    for policy in [Some("{typo"), None] {
+        assert!(server.apply(json!({ "key": [key("OWN", "second-secret", policy)] })).await.is_err());
+        assert!(server.reads(&caller("OWN", "first-secret", None)).await, "{policy:?}");
+    }
+}

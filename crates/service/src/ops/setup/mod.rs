@@ -222,6 +222,7 @@ impl<'a> SetupRun<'a> {
             if access_key::matches(&call, id, secret, wanted.policy.as_ref()).await? {
                 return Ok(());
             }
+            access_key::check_replacement(&call, owner, id, wanted.policy.as_ref()).await?;
             // Otherwise a run that stops after the deletion would leave a key that counts as revoked.
             key.set_applied(&self.call(RECORD_KEY, account)?, false).await?;
             access_key::delete_with(&self.call("iam:DeleteAccessKey", account)?, owner, id, Some(secret))
