@@ -177,7 +177,7 @@ def unreachable_site(_: None) -> None:
         true(0 < orders[0] == orders[1], f"the orders: {orders}")
 
 
-@check("a standby has the certificate before the name leads to it")
+@check("a standby has the certificate before the name leads to it, and knows of an unfinished replacement")
 def standby(_: None) -> None:
     with scratch() as (folder, ends):
         primary, second = Place(folder / "primary", ends), Place(folder / "standby", ends)
@@ -189,6 +189,14 @@ def standby(_: None) -> None:
         primary.await_standby()
         until("the certificate on the standby", lambda: authority.certificate(second) == certificate)
         await_health(second)
+        authority.process.kill()
+        primary.type("holdall job start acme")
+        await_problem(primary, "no new certificate")
+        await_problem(second, "is not replaced yet")
+        authority.start()
+        primary.type("holdall job start acme")
+        await_health(second)
+        true(authority.certificate(second) not in (b"", certificate), "the new certificate on the standby")
 
 
 @check("in shared mode, another server answers the challenge, and both get the certificate")

@@ -234,7 +234,7 @@ fn start_on(
     if let Some(source) = &certificates
         && let Err(error) = runtime()?.block_on(source.load_stored(&store))
     {
-        tracing::warn!(%error, "clients cannot connect yet");
+        tracing::warn!(%error, "the server starts without all its certificates");
     }
     let heartbeat = engines::announce(config, &store, &root, (address, &machine))?;
     let service = service(config, (root, sources), &store, &machine);

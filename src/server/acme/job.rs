@@ -62,7 +62,7 @@ impl AcmeJob {
         let now = self.store.now();
         let is_fresh =
             |validity| schedule::is_valid(&validity, now) && now < schedule::renewal(&validity, is_primary);
-        state.orders.is_replacing || !state.validity(&self.site.settings.directory).is_some_and(is_fresh)
+        state.is_withdrawn() || !state.validity(&self.site.settings.directory).is_some_and(is_fresh)
     }
 
     async fn replace_all_unless_due(&self, is_primary: bool) -> Result<(), Error> {
@@ -72,9 +72,17 @@ impl AcmeJob {
             }
         }
         for rows in self.names() {
-            let certificate = rows.orders().await?.certificate;
-            rows.set_orders(&OrderHistory { certificate, is_replacing: true, ..OrderHistory::default() })
-                .await?;
+            let Some((old, _)) = self.site.load_name(rows).await?.current else { continue };
+            let withdrawn = StoredCertificate { is_withdrawn: true, obtained: old.superseded_at(), ..old };
+            // The key of the account goes too.
+            rows.set_orders(&OrderHistory {
+                certificate: Some(withdrawn.clone()),
+                ..OrderHistory::default()
+            })
+            .await?;
+            if is_primary {
+                rows.publish(&withdrawn).await?;
+            }
         }
         Ok(())
     }
@@ -90,6 +98,7 @@ impl AcmeJob {
             (&self.site.settings.directory, rows.name, self.site.load_name(rows).await?);
         let may_order = is_requested
             || state.orders.directory != *directory
+            || state.is_withdrawn() && state.orders.failures == 0
             || schedule::may_order(&state.orders, state.validity(directory).as_ref(), self.store.now());
         if may_order && self.is_due(&state, is_primary) {
             self.attempt(rows, state).await?;
@@ -102,7 +111,7 @@ impl AcmeJob {
             rows.publish(current).await?;
         }
         Ok(self.is_due(&state, is_primary).then(|| match state.orders.failures {
-            0 => format!("the new certificate of {name} is not yet valid, or already due for renewal; check the clock"),
+            0 => format!("the new certificate of {name} is not yet valid, or already due for renewal; check the clock, then run `holdall job start acme`"),
             _ => format!(
                 "no new certificate for {name} from {directory}: {} (`holdall job start acme` tries again now)",
                 state.orders.last_error
@@ -129,7 +138,7 @@ impl AcmeJob {
         match ordered.and_then(|pem| self.successor(rows.name, pem, current)) {
             Ok(certificate) => {
                 tracing::info!(name = rows.name, authority = orders.directory, "obtained a certificate");
-                (orders.certificate, orders.failures, orders.is_replacing) = (Some(certificate), 0, false);
+                (orders.certificate, orders.failures) = (Some(certificate), 0);
             }
             Err(error) => {
                 orders.last_error =
@@ -169,8 +178,13 @@ impl AcmeJob {
         if old.is_some_and(is_valid) && !is_valid(new) {
             return Err(AcmeError::Other("the new certificate is not valid now; check the clock".into()));
         }
-        let obtained = stored.map_or(now, |old| now.max(old.obtained.plus(Duration::from_millis(1))));
-        Ok(StoredCertificate { directory: self.site.settings.directory.clone(), obtained, pem })
+        let obtained = stored.map_or(now, |old| now.max(old.superseded_at()));
+        Ok(StoredCertificate {
+            directory: self.site.settings.directory.clone(),
+            obtained,
+            is_withdrawn: false,
+            pem,
+        })
     }
 
     /// Stores a challenge, and gives the other servers time to read it, because the authority can reach any of them.

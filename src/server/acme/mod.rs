@@ -42,6 +42,10 @@ struct NameState {
 }
 
 impl NameState {
+    fn is_withdrawn(&self) -> bool {
+        self.current.as_ref().is_some_and(|(stored, _)| stored.is_withdrawn)
+    }
+
     /// Returns the lifetime of the current certificate, if this authority has issued it.
     fn validity(&self, directory: &str) -> Option<Range<Timestamp>> {
         let (stored, parsed) = self.current.as_ref()?;
@@ -50,11 +54,14 @@ impl NameState {
 }
 
 impl AcmeSite {
-    /// Gives the listeners the stored certificates and challenges. Fails if a name has no certificate.
+    /// Gives the listeners the stored certificates and challenges. Fails if a name has no certificate, or a withdrawn one.
     pub(super) async fn load(&self, store: &Store) -> Result<(), Error> {
         let mut missing = Vec::new();
         for name in &self.settings.names {
             match self.load_name(CertificateRows { store, name }).await {
+                Ok(state) if state.is_withdrawn() => {
+                    missing.push(format!("the key of {name} is not replaced yet"))
+                }
                 Ok(NameState { current: Some(_), .. }) => {}
                 Ok(_) => missing.push(format!("{name} has no certificate yet")),
                 Err(error) => missing.push(format!("{name}: {error}")),

@@ -23,8 +23,17 @@ pub struct StoredCertificate {
     pub directory: String,
     /// Later than that of the certificate that it replaces, whatever the clock says.
     pub obtained: Timestamp,
+    /// `true` if an operator has asked for another key. It is served until that arrives.
+    pub is_withdrawn: bool,
     /// Private key and chain.
     pub pem: Zeroizing<String>,
+}
+
+impl StoredCertificate {
+    /// Returns the earliest value of `obtained` that takes precedence over this certificate.
+    pub const fn superseded_at(&self) -> Timestamp {
+        self.obtained.plus(std::time::Duration::from_millis(1))
+    }
 }
 
 /// The orders of this site for one host name.
@@ -36,8 +45,6 @@ pub struct OrderHistory {
     pub account_key: Zeroizing<Vec<u8>>,
     /// Beginning of the last order.
     pub ordered: Option<Timestamp>,
-    /// `true` until the certificate that an operator has asked for has arrived.
-    pub is_replacing: bool,
     /// Number of orders since the last success.
     pub failures: u32,
     pub last_error: String,
