@@ -141,6 +141,16 @@ pub async fn create(
     owner: &TargetUser,
     new: &CreateAccessKeyInput,
 ) -> Result<CreatedAccessKey, Error> {
+    put(call, owner, new, false).await
+}
+
+/// Creates a key. With `replaces`, the same commit ends the owner's key with that id, and all that derives from it.
+pub(crate) async fn put(
+    call: &IamContext<'_>,
+    owner: &TargetUser,
+    new: &CreateAccessKeyInput,
+    replaces: bool,
+) -> Result<CreatedAccessKey, Error> {
     if let Some(policy) = &new.policy {
         document::check(policy, PolicyType::Identity, POLICY_CHARS_MAX)?;
     }
@@ -154,12 +164,18 @@ pub async fn create(
         let limits = call.inherited_limits().await?;
         let (mut policies, is_own) = (limits.policies, derived_key::is_own(call, owner).await?);
         policies.extend(new.policy.clone());
-        check_count(&read_all(transaction, owner).await?, policies.is_empty())?;
         let entropy = call.service.entropy.as_ref();
         let make = || (id::access_key("AKIA", entropy), Secret::new(id::secret(entropy)));
         let (id, secret) = new.given.clone().unwrap_or_else(make);
         let key = identity_keys::access_key(&id);
-        if transaction.read::<AccessKey>(key.clone()).await?.is_some() {
+        let mut others = read_all(transaction, owner).await?;
+        others.retain(|other| !replaces || other.id != id);
+        check_count(&others, policies.is_empty())?;
+        if replaces {
+            revoke(transaction, owner, &id, Some(&secret)).await?;
+            transaction.delete(identity_keys::access_key_use(&id));
+            transaction.end_sessions_of_key(&id).await?;
+        } else if transaction.read::<AccessKey>(key.clone()).await?.is_some() {
             let message = format!("The access key {id} already exists.");
             return Err(Error::with(ErrorCode::EntityAlreadyExists, message));
         }
@@ -215,21 +231,6 @@ pub fn check_import(call: &IamContext<'_>, id: &str, secret: &Secret) -> Result<
         return Err(Error::with(ErrorCode::EntityAlreadyExists, message));
     }
     Ok(())
-}
-
-/// Checks that the operator can create a key with this policy after deleting the one with this id.
-pub(crate) async fn check_replacement(
-    call: &IamContext<'_>,
-    owner: &TargetUser,
-    id: &str,
-    policy: Option<&String>,
-) -> Result<(), Error> {
-    if let Some(policy) = policy {
-        document::check(policy, PolicyType::Identity, POLICY_CHARS_MAX)?;
-    }
-    let mut others = read_all(&mut call.begin(), owner).await?;
-    others.retain(|key| key.id != id);
-    check_count(&others, policy.is_none())
 }
 
 fn check_count(keys: &[AccessKeyMetadata], is_plain: bool) -> Result<(), Error> {
@@ -396,30 +397,30 @@ async fn authorize_change(
 
 /// DeleteAccessKey.
 pub async fn delete(call: &IamContext<'_>, owner: &TargetUser, id: &str) -> Result<(), Error> {
-    delete_with(call, owner, id, None).await
-}
-
-/// Deletes a key, which the caller may create again with `next_secret`. No setup file brings back any other secret of a root
-/// user: `holdall user revoke` does not apply to them, so they end a leak this way.
-pub(crate) async fn delete_with(
-    call: &IamContext<'_>,
-    owner: &TargetUser,
-    id: &str,
-    next_secret: Option<&Secret>,
-) -> Result<(), Error> {
     call.change(async |transaction| {
         owner.find(transaction).await?;
-        let key = read(transaction, owner, id).await?;
-        let stays = |next| call.service.decrypt_secret(id, &key.secret).is_ok_and(|old| old.matches(next));
-        if *owner == TargetUser::Root && !next_secret.is_some_and(stays) {
-            compromise::record_key(transaction, id, &key);
-        }
-        transaction.does("iam:DeleteAccessKey")?;
-        derived_key::keep_successors(transaction, owner, id).await?;
+        revoke(transaction, owner, id, None).await?;
         remove(transaction, owner.row_name(), id);
         Ok(())
     })
     .await
+}
+
+/// Prepares the deletion of a key, or its replacement by one with `next_secret`. No setup file brings back any other secret of a
+/// root user: `holdall user revoke` does not apply to them, so they end a leak this way.
+async fn revoke(
+    transaction: &mut IamTransaction<'_>,
+    owner: &TargetUser,
+    id: &str,
+    next_secret: Option<&Secret>,
+) -> Result<(), Error> {
+    let (service, key) = (transaction.call.service, read(transaction, owner, id).await?);
+    let stays = |next| service.decrypt_secret(id, &key.secret).is_ok_and(|old| old.matches(next));
+    if *owner == TargetUser::Root && !next_secret.is_some_and(stays) {
+        compromise::record_key(transaction, id, &key);
+    }
+    transaction.does("iam:DeleteAccessKey")?;
+    derived_key::keep_successors(transaction, owner, id).await
 }
 
 /// Returns the key with this id if it belongs to the owner.

@@ -42,17 +42,25 @@ impl SetupKey<'_> {
             .await
     }
 
-    /// Records that the key has the secret of the file, or forgets it.
-    pub(crate) async fn set_applied(&self, call: &IamContext<'_>, is_applied: bool) -> Result<(), Error> {
-        let wanted = is_applied.then_some(self.origin(call).await?);
+    /// Returns whether a key with this id accepts another secret now.
+    pub(crate) async fn has_other_secret(&self, call: &IamContext<'_>) -> Result<bool, Error> {
+        let (service, now) = (call.service, call.service.clock.now());
+        let key = service.record::<AccessKey>(&identity_keys::access_key(self.id)).await?;
+        let Some(key) = key.filter(|key| key.is_active && key.expires.is_none_or(|expires| expires > now))
+        else {
+            return Ok(false);
+        };
+        Ok(!service.decrypt_secret(self.id, &key.secret)?.matches(self.secret))
+    }
+
+    /// Records that the key has the secret of the file.
+    pub(crate) async fn record_applied(&self, call: &IamContext<'_>) -> Result<(), Error> {
+        let wanted = self.origin(call).await?;
         call.change(async |transaction| {
             transaction.may_only_read = true;
             transaction.authorize(format!("arn:aws:iam::{}:access-key/{}", call.account, self.id))?;
-            if transaction.read::<ImportOrigin>(self.row()).await? != wanted {
-                match &wanted {
-                    Some(origin) => transaction.put_row(self.row(), origin),
-                    None => transaction.delete(self.row()),
-                }
+            if transaction.read::<ImportOrigin>(self.row()).await?.as_ref() != Some(&wanted) {
+                transaction.put_row(self.row(), &wanted);
             }
             Ok(())
         })

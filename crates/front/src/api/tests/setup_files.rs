@@ -209,3 +209,15 @@ async fn a_key_stays_if_its_replacement_is_refused() {
         assert!(server.reads(&caller("OWN", "first-secret", None)).await, "{policy:?}");
     }
 }
+
+#[actix_rt::test]
+async fn an_expired_entry_does_not_hide_that_its_key_still_works() {
+    let server = Server::with_file().await;
+    let mut file = json!({ "key": [{ "access_key": "OWN", "secret_key": "second-secret", "expires": "2001-01-01T00:00:00Z" }] });
+    assert!(!setup::is_refusal(&server.apply(file.clone()).await.unwrap()[0]), "there is no such key");
+    server.apply(json!({ "key": [{ "access_key": "OWN", "secret_key": "leaked-secret" }] })).await.unwrap();
+    assert!(setup::is_refusal(&server.apply(file.clone()).await.unwrap()[0]));
+    file["key"][0]["active"] = json!(false);
+    server.apply(file).await.unwrap();
+    assert!(!server.reads(&caller("OWN", "leaked-secret", None)).await);
+}

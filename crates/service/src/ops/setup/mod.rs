@@ -36,9 +36,12 @@ const RECORD_KEY: &str = "holdall:RecordSetupKey";
 /// Begins the description of an entry whose secret was revoked.
 const REFUSED: &str = "not used after a revocation:";
 
+/// Describes an expired entry that would have replaced a secret.
+const NOT_REPLACED: &str = "not used, because it has expired; the key keeps its other secret";
+
 /// Returns whether a line of the result reports a secret that was refused.
 pub fn is_refusal(change: &str) -> bool {
-    change.contains(REFUSED)
+    change.contains(REFUSED) || change.ends_with(NOT_REPLACED)
 }
 
 /// Applies a setup file with the permissions of the operator. Returns one line of text for each change.
@@ -180,20 +183,27 @@ impl<'a> SetupRun<'a> {
         };
         let expires =
             wanted.expires.as_deref().map(|text| date::parse_iso(text).ok_or_else(invalid)).transpose()?;
-        if expires.is_some_and(|expires| expires <= self.service.clock.now()) {
-            self.add_change("key", id, "not used, because it has expired");
-            return Ok(());
-        }
-        // An existing key is deleted only if its replacement is valid.
-        access_key::check_import(&call, id, &secret)?;
         let key = SetupKey { owner: &owner, id, secret: &secret };
+        if expires.is_some_and(|expires| expires <= self.service.clock.now()) {
+            let change = if key.has_other_secret(&call).await? {
+                NOT_REPLACED
+            } else {
+                "not used, because it has expired"
+            };
+            self.add_change("key", id, change);
+            return match wanted.active {
+                Some(false) => existing(self.key_state(account, &owner, wanted).await).map(drop),
+                _ => Ok(()),
+            };
+        }
+        access_key::check_import(&call, id, &secret)?;
         if let Some(reason) = key.objection(&call, wanted.renewed_after.as_deref()).await? {
             self.add_change("key", id, &format!("{REFUSED} {reason}"));
             return Ok(());
         }
         self.put_key(account, &key, wanted, expires).await?;
         // A server with full disks must start.
-        if let Err(error) = key.set_applied(&self.call(RECORD_KEY, account)?, true).await {
+        if let Err(error) = key.record_applied(&self.call(RECORD_KEY, account)?).await {
             tracing::warn!(id, %error, "a key of the setup file was not recorded; the next run tries again");
         }
         self.key_state(account, &owner, wanted).await
@@ -209,7 +219,7 @@ impl<'a> SetupRun<'a> {
     ) -> Result<(), Error> {
         let (SetupKey { owner, id, secret }, call) = (*key, self.call("iam:GetAccessKey", account)?);
         let current = existing(access_key::owner(&call, id).await)?;
-        let change = if current.is_some() { "updated" } else { "created" };
+        let replaces = current.is_some();
         if let Some(current) = current {
             let is_same_owner = match (&current.1, owner) {
                 (TargetUser::User(current), TargetUser::User(wanted)) => current.eq_ignore_ascii_case(wanted),
@@ -222,11 +232,6 @@ impl<'a> SetupRun<'a> {
             if access_key::matches(&call, id, secret, wanted.policy.as_ref()).await? {
                 return Ok(());
             }
-            access_key::check_replacement(&call, owner, id, wanted.policy.as_ref()).await?;
-            // Otherwise a run that stops after the deletion would leave a key that counts as revoked.
-            key.set_applied(&self.call(RECORD_KEY, account)?, false).await?;
-            access_key::delete_with(&self.call("iam:DeleteAccessKey", account)?, owner, id, Some(secret))
-                .await?;
         }
         let new = access_key::CreateAccessKeyInput {
             given: Some((id.to_owned(), secret.clone())),
@@ -235,8 +240,8 @@ impl<'a> SetupRun<'a> {
             description: wanted.description.clone(),
             expires,
         };
-        access_key::create(&self.call("iam:CreateAccessKey", account)?, owner, &new).await?;
-        self.add_change("key", id, change);
+        access_key::put(&self.call("iam:CreateAccessKey", account)?, owner, &new, replaces).await?;
+        self.add_change("key", id, if replaces { "updated" } else { "created" });
         Ok(())
     }
 
