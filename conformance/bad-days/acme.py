@@ -150,7 +150,7 @@ def replacement(_: None) -> None:
         leaked = authority.serve(place, SECOND, HOLDALL_ACME_NAMES=SECOND)
         await_health(place)
         authority.process.kill()
-        place.type("holdall job start acme")
+        place.rotate_key()
         for name in (SITE, SECOND):
             await_problem(place, f"no new certificate for {name}")
         authority.start()
@@ -161,6 +161,22 @@ def replacement(_: None) -> None:
         true("tls.certificate" in place.type("HOLDALL_TLS_ADMIN=true holdall serve $VOLUMES", code=2), "no plain admin listener by surprise")
         authority.serve(place, **shifted_clock() | {"FAKETIME": "-1d"})
         await_problem(place, "not yet valid")
+
+
+@check("a restored deployment orders nothing until it is adopted")
+def restored_copy(_: None) -> None:
+    with scratch() as (folder, ends):
+        place, restored = Place(folder / "site", ends), Place(folder / "restored", ends)
+        authority = Authority(folder, ends, restored.server.port)
+        place.server.start()
+        place.type("holdall backup create $BACKUP")
+        restored.type(f"holdall backup restore {place.variables['BACKUP']} $VOLUMES")
+        restored.server.settings |= authority.settings
+        restored.server.start()
+        await_problem(restored, f"the order for {SITE} is held")
+        equal(authority.orders(), 0)
+        restored.type("holdall adopt --yes")
+        until("the certificate", lambda: bool(authority.certificate(restored)))
 
 
 @check("a failed validation is named, and a restart does not repeat it")
@@ -190,7 +206,7 @@ def standby(_: None) -> None:
         until("the certificate on the standby", lambda: authority.certificate(second) == certificate)
         await_health(second)
         authority.process.kill()
-        primary.type("holdall job start acme")
+        primary.rotate_key()
         await_problem(primary, "no new certificate")
         await_problem(second, "is not replaced yet")
         authority.start()

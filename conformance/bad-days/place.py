@@ -153,6 +153,12 @@ class Place:
         """Waits until the standby of this site has all changes."""
         until("the standby", lambda: (site := self.json("holdall site status"))["complete"] and site["lag_seconds"] == 0, 300)
 
+    def rotate_key(self) -> None:
+        """Restarts the server with a new key of the deployment."""
+        self.server.stop()
+        self.type("holdall deployment-key rotate $VOLUMES", answer="rotate")
+        self.server.start()
+
     def check(self) -> None:
         """Stops the server, and checks its rows, counters and files."""
         equal(self.server.stop(), 0, "the exit code of the server")

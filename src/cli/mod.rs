@@ -20,6 +20,7 @@ mod check;
 mod children;
 mod config_file;
 mod database;
+mod deployment_key;
 mod doctor;
 mod engines;
 mod event_target;
@@ -119,6 +120,8 @@ enum Command {
     Database(database::DatabaseArgs),
     /// Check the data of a stopped server or of shared engines, or rebuild lost metadata
     Check(check::CheckArgs),
+    /// Rotate the key that encrypts stored secrets and objects
+    DeploymentKey(deployment_key::DeploymentKeyArgs),
     /// Check a configuration file, or show the settings in force
     Config(config_file::ConfigArgs),
     /// Find problems of this machine, its settings and its server, and show what to change
@@ -172,6 +175,7 @@ pub fn main() -> ExitCode {
         Command::Migrate(args) => migrate::run(&args),
         Command::Engines(args) => engines::run(&args),
         Command::Database(args) => database::run(&args),
+        Command::DeploymentKey(args) => deployment_key::run(&args),
         Command::Check(args) => return check::run(&args),
         Command::Config(args) => return config_file::run(&args),
         Command::Doctor(args) => return doctor::run(&args),

@@ -1,4 +1,4 @@
-//! The master key, which encrypts secrets in the metadata. It is stored in one row of the metadata. If the
+//! The master key, which encrypts secrets in the metadata. Its ring is stored in one row of the metadata. If the
 //! operator configures a key, the master key is encrypted with it; changing the operator's key rewrites only
 //! this row.
 //!
@@ -9,6 +9,7 @@
 //! the master key comes from this file, so encrypted data stays readable.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use zeroize::Zeroizing;
 
@@ -16,6 +17,7 @@ use super::Error;
 use super::credentials::CredentialFiles;
 use super::storage::runtime;
 use holdall_core::config::Credentials;
+use holdall_core::crypto::KeyRing;
 use holdall_core::crypto::MasterKey;
 use holdall_core::crypto::UnsealError;
 use holdall_core::sys::disk::read_private_file;
@@ -31,12 +33,11 @@ use holdall_engines::meta::Stored;
 use holdall_engines::meta::Transaction;
 use holdall_engines::meta::keys::SystemRow;
 use holdall_engines::meta::records::Cursor;
+use holdall_store::store::KeyRingCodec;
 use holdall_store::store::PrivateFile;
 
 /// Name of the row, and the context that the encryption is bound to.
 const NAME: &str = "master-key";
-
-type Bytes = Zeroizing<[u8; MasterKey::BYTES]>;
 
 /// Name of the file with the content of the row, as hexadecimal digits.
 const FILE: &str = "master-key.hex";
@@ -79,48 +80,100 @@ fn is_committed(outcome: Result<u64, CommitError>) -> Result<bool, Error> {
     }
 }
 
-/// Returns the master key of this deployment. Generates it if there is none, and writes it again if the
+/// The keys of the operator, which seal the ring.
+pub(super) struct OperatorKeys {
+    pub(super) credentials: Credentials,
+    pub(super) entropy: Arc<dyn Entropy>,
+}
+
+impl KeyRingCodec for OperatorKeys {
+    fn open(&self, stored: &[u8]) -> Result<KeyRing, String> {
+        open(stored, &self.credentials).map_err(|error| error.to_string())
+    }
+
+    fn seal(&self, ring: &KeyRing) -> Vec<u8> {
+        sealed(ring, &self.credentials, self.entropy.as_ref())
+    }
+}
+
+/// Returns the keys of this deployment. Generates one if there is none, and writes them again if the
 /// operator's key has changed.
 pub(super) fn load_or_generate(
     meta: &impl KeyRow,
     files: &CredentialFiles,
     credentials: &Credentials,
     entropy: &dyn Entropy,
-) -> Result<MasterKey, Error> {
-    let key = SystemRow::MasterKey.row();
-    let row = meta.read(&key)?;
-    let operator_key = credentials.master_key.as_deref().map(|key| MasterKey::new(*key));
-    let mut stored = row.as_ref().map(|row| row.record.position.clone()).or_else(|| read_files(&files.roots));
-    let (bytes, is_current) = match &stored {
-        Some(stored) => {
-            let (bytes, is_current) = unseal(stored, operator_key.as_ref(), credentials)?;
-            (bytes, is_current && row.is_some())
-        }
-        None if !files.may_generate => {
+) -> Result<KeyRing, Error> {
+    let row = meta.read(&SystemRow::MasterKey.row())?;
+    let (ring, is_current) = match load(row.as_ref(), files, credentials)? {
+        Some(found) => found,
+        None if files.may_generate => (KeyRing::generate(entropy), false),
+        None => {
             return Err(unusable("none of the present volumes contains it, but an absent one may; mount it"));
         }
-        None => {
-            let mut generated = Bytes::default();
-            entropy.fill(&mut *generated);
-            (generated, false)
-        }
     };
-    if !is_current {
-        let position = sealed(&bytes, operator_key.as_ref(), entropy);
-        let mut transaction = Transaction::new();
-        transaction.expect(match &row {
-            Some(row) => Expect::Revision(key.clone(), row.revision),
-            None => Expect::Absent(key.clone()),
-        });
-        transaction.put(key, &Cursor { position: position.clone() });
-        if !meta.write(transaction)? {
-            // Another server has written the row since it was read.
-            return load_or_generate(meta, files, credentials, entropy);
-        }
-        stored = Some(position);
+    if let Some(row) = row.as_ref().filter(|_| is_current) {
+        copy_to_volumes(&row.record.position, &files.roots);
+    } else if !store(meta, row.as_ref(), files, sealed(&ring, credentials, entropy))? {
+        // Another server has written the row since it was read.
+        return load_or_generate(meta, files, credentials, entropy);
     }
-    copy_to_volumes(&stored.unwrap_or_default(), &files.roots);
-    Ok(MasterKey::new(*bytes))
+    Ok(ring)
+}
+
+/// Adds a key that encrypts from now on, and returns the ring. After a crash, the row decides, and the next start writes the files.
+pub(super) fn rotate(
+    meta: &impl KeyRow,
+    files: &CredentialFiles,
+    credentials: &Credentials,
+    entropy: &dyn Entropy,
+) -> Result<KeyRing, Error> {
+    let refusal = |reason: &str| Error::Other(format!("the key was not rotated: {reason}"));
+    let row = meta.read(&SystemRow::MasterKey.row())?;
+    let (old, _) =
+        load(row.as_ref(), files, credentials)?.ok_or_else(|| refusal("the deployment has none yet"))?;
+    let full = || refusal(&format!("a deployment can have at most {} keys", KeyRing::KEYS_MAX));
+    let ring = old.rotated(entropy).ok_or_else(full)?;
+    match store(meta, row.as_ref(), files, sealed(&ring, credentials, entropy))? {
+        true => Ok(ring),
+        false => Err(refusal("another process has changed it; repeat the command")),
+    }
+}
+
+/// Returns the latest state of the ring, and whether the row has it in the form that the settings require. The row of an outdated
+/// replica, and the file of a volume that was absent, can be from before a rotation.
+fn load(
+    row: Option<&Stored<Cursor>>,
+    files: &CredentialFiles,
+    credentials: &Credentials,
+) -> Result<Option<(KeyRing, bool)>, Error> {
+    let copies = read_files(&files.roots);
+    let Some(stored) = row.map(|row| &row.record.position).or(copies.first()) else { return Ok(None) };
+    let (ring, is_current) = unseal(stored, credentials)?;
+    let later =
+        copies.iter().filter_map(|copy| open(copy, credentials).ok()).find(|copy| copy.extends(&ring));
+    Ok(Some(later.map_or((ring, is_current && row.is_some()), |later| (later, false))))
+}
+
+/// Replaces the row, and then the files. Returns `false` if the row has changed since it was read.
+fn store(
+    meta: &impl KeyRow,
+    old: Option<&Stored<Cursor>>,
+    files: &CredentialFiles,
+    position: Vec<u8>,
+) -> Result<bool, Error> {
+    let (key, record, mut transaction) =
+        (SystemRow::MasterKey.row(), Cursor { position }, Transaction::new());
+    transaction.expect(match old {
+        Some(row) => Expect::Revision(key.clone(), row.revision),
+        None => Expect::Absent(key.clone()),
+    });
+    transaction.put(key, &record);
+    let is_stored = meta.write(transaction)?;
+    if is_stored {
+        copy_to_volumes(&record.position, &files.roots);
+    }
+    Ok(is_stored)
 }
 
 /// Returns the file for volumes that get a metadata replica while the server runs.
@@ -132,14 +185,12 @@ pub(super) fn private_file(meta: &impl KeyRow) -> Result<Option<PrivateFile>, Er
 /// Checks that the operator's key opens the stored key, if there is one. Changes nothing.
 pub(super) fn check(meta: &impl KeyRow, credentials: &Credentials) -> Result<(), Error> {
     let Some(row) = meta.read(&SystemRow::MasterKey.row())? else { return Ok(()) };
-    let operator_key = credentials.master_key.as_deref().map(|key| MasterKey::new(*key));
-    unseal(&row.record.position, operator_key.as_ref(), credentials).map(drop)
+    open(&row.record.position, credentials).map(drop)
 }
 
-/// Opens a master key as another row or a backup has stored it.
-pub(super) fn open(stored: &[u8], credentials: &Credentials) -> Result<MasterKey, Error> {
-    let operator_key = credentials.master_key.as_deref().map(|key| MasterKey::new(*key));
-    unseal(stored, operator_key.as_ref(), credentials).map(|(bytes, _)| MasterKey::new(*bytes))
+/// Opens a key ring as another row or a backup has stored it.
+pub(super) fn open(stored: &[u8], credentials: &Credentials) -> Result<KeyRing, Error> {
+    unseal(stored, credentials).map(|(ring, _)| ring)
 }
 
 /// Returns whether the deployment has a master key that these credentials cannot open.
@@ -148,11 +199,7 @@ pub(super) fn is_lost(
     files: &CredentialFiles,
     credentials: &Credentials,
 ) -> Result<bool, Error> {
-    let stored = meta
-        .read(&SystemRow::MasterKey.row())?
-        .map(|row| row.record.position)
-        .or_else(|| read_files(&files.roots));
-    Ok(stored.is_some_and(|stored| open(&stored, credentials).is_err()))
+    Ok(load(meta.read(&SystemRow::MasterKey.row())?.as_ref(), files, credentials).is_err())
 }
 
 /// Replaces a lost master key by a new one.
@@ -162,10 +209,7 @@ pub(super) fn replace(
     credentials: &Credentials,
     entropy: &dyn Entropy,
 ) -> Result<(), Error> {
-    let mut bytes = Bytes::default();
-    entropy.fill(&mut *bytes);
-    let position =
-        sealed(&bytes, credentials.master_key.as_deref().map(|key| MasterKey::new(*key)).as_ref(), entropy);
+    let position = sealed(&KeyRing::generate(entropy), credentials, entropy);
     let mut transaction = Transaction::new();
     transaction.put(SystemRow::MasterKey.row(), &Cursor { position: position.clone() });
     meta.write(transaction)?;
@@ -173,15 +217,22 @@ pub(super) fn replace(
     Ok(())
 }
 
-/// Returns the key as it is stored.
-fn sealed(bytes: &Bytes, operator_key: Option<&MasterKey>, entropy: &dyn Entropy) -> Vec<u8> {
-    operator_key.map_or_else(|| bytes.to_vec(), |operator_key| operator_key.seal(&**bytes, NAME, entropy))
+fn operator_key(credentials: &Credentials) -> Option<MasterKey> {
+    credentials.master_key.as_deref().map(|key| MasterKey::new(*key))
 }
 
-/// Returns the content of the first readable file on the volumes.
-fn read_files(volumes: &[PathBuf]) -> Option<Vec<u8>> {
+/// Returns the ring as it is stored.
+fn sealed(ring: &KeyRing, credentials: &Credentials, entropy: &dyn Entropy) -> Vec<u8> {
+    operator_key(credentials)
+        .map_or_else(|| ring.expose().to_vec(), |key| key.seal(ring.expose(), NAME, entropy))
+}
+
+/// Returns the contents of the readable files on the volumes, those with the most keys first.
+fn read_files(volumes: &[PathBuf]) -> Vec<Vec<u8>> {
     let read = |volume: &PathBuf| hex::decode(read_private_file(&volume.join(FILE)).ok()??.trim()).ok();
-    volumes.iter().find_map(read)
+    let mut contents = Vec::from_iter(volumes.iter().filter_map(read));
+    contents.sort_by_key(|stored| std::cmp::Reverse(KeyRing::count_in(stored)));
+    contents
 }
 
 /// Writes the file to each of the first volumes that lacks it, and to every volume that has older content: that may be the key
@@ -201,13 +252,10 @@ fn copy_to_volumes(stored: &[u8], volumes: &[PathBuf]) {
 }
 
 /// Decrypts the stored key. Returns it, and whether it is stored as the current configuration requires.
-fn unseal(
-    stored: &[u8],
-    operator_key: Option<&MasterKey>,
-    credentials: &Credentials,
-) -> Result<(Bytes, bool), Error> {
-    if let Ok(plain) = <[u8; MasterKey::BYTES]>::try_from(stored) {
-        return Ok((Zeroizing::new(plain), operator_key.is_none()));
+fn unseal(stored: &[u8], credentials: &Credentials) -> Result<(KeyRing, bool), Error> {
+    let operator_key = operator_key(credentials);
+    if let Some(plain) = KeyRing::from_bytes(stored) {
+        return Ok((plain, operator_key.is_none()));
     }
     let Some(operator_key) = operator_key else {
         return Err(unusable(
@@ -222,8 +270,7 @@ fn unseal(
     let opened = opened.map_err(|error| {
         unusable(&format!("{error}; check HOLDALL_MASTER_KEY. If it is lost, see docs/backup.md"))
     })?;
-    let bytes = <[u8; MasterKey::BYTES]>::try_from(opened.as_slice());
-    bytes.map(|bytes| (Zeroizing::new(bytes), is_current)).map_err(|_| unusable("it is damaged"))
+    KeyRing::from_bytes(&opened).map(|ring| (ring, is_current)).ok_or_else(|| unusable("it is damaged"))
 }
 
 fn unusable(reason: &str) -> Error {

@@ -43,7 +43,7 @@ fn the_key_comes_back_without_the_metadata() {
         let key = load_or_generate(&meta, &places(&directory), &keys(own, None), &seeded());
         drop(meta);
         std::fs::remove_dir_all(directory.path().join("meta")).unwrap();
-        key
+        key.map(|ring| ring.master_key())
     };
     let sealed = find(None).unwrap().seal(b"secret", "p", &seeded());
     for own in [None, Some(1), Some(1)] {
@@ -59,7 +59,9 @@ fn the_key_comes_back_without_the_metadata() {
 fn the_key_stays_whatever_it_is_sealed_under() {
     let directory = TempDir::new().unwrap();
     let meta = open(&directory);
-    let find = |own, old| load_or_generate(&meta, &places(&directory), &keys(own, old), &seeded());
+    let find = |own, old| {
+        load_or_generate(&meta, &places(&directory), &keys(own, old), &seeded()).map(|ring| ring.master_key())
+    };
     let sealed = find(None, None).unwrap().seal(b"secret", "p", &seeded());
     let steps = [(None, None), (Some(1), None), (Some(1), None), (Some(2), Some(1)), (Some(2), None)];
     for (own, old) in steps {
@@ -84,4 +86,22 @@ fn no_volume_keeps_the_plain_key_after_it_is_sealed() {
     let sealed = Some(private_file(&meta).unwrap().unwrap().text.to_string());
     let found = volumes.each_ref().map(|volume| std::fs::read_to_string(volume.path().join(FILE)).ok());
     assert_eq!(found, [sealed.clone(), None, sealed.clone(), sealed.clone(), sealed]);
+}
+
+#[test]
+fn neither_an_outdated_file_nor_an_outdated_row_undoes_a_rotation() {
+    let ([absent, present, rebuilt], entropy) = ([(); 3].map(|()| TempDir::new().unwrap()), seeded());
+    let both =
+        CredentialFiles { roots: vec![absent.path().into(), present.path().into()], may_generate: true };
+    let (outdated, empty, sealing) = (open(&absent), open(&rebuilt), keys(Some(1), None));
+    let old = load_or_generate(&outdated, &both, &keys(None, None), &entropy).unwrap();
+    let new = rotate(&open(&present), &places(&present), &sealing, &entropy).unwrap();
+    assert!(new.extends(&old));
+    assert!(
+        load_or_generate(&empty, &both, &keys(None, None), &entropy).is_err(),
+        "only the old key is unsealed"
+    );
+    for meta in [&empty, &outdated] {
+        assert_eq!(load_or_generate(meta, &both, &sealing, &entropy).unwrap().ids(), new.ids());
+    }
 }

@@ -114,6 +114,8 @@ pub use error::Error;
 pub(crate) use live_settings::LiveSettings;
 pub(crate) use recovery::give_up_master_key;
 pub(crate) use recovery::restore_backup;
+#[doc(hidden)]
+pub use recovery::rotate_deployment_key;
 pub(crate) use storage::runtime;
 
 #[doc(hidden)]
@@ -285,8 +287,9 @@ fn start_on(
 }
 
 impl RunningServer {
-    /// Waits until the server must start again, because it has become a standby and got the master key of its primary.
-    pub(crate) async fn restart_requested(&self) {
+    /// Waits until the server must start again, because its site has got other keys, as a standby does from its primary.
+    #[doc(hidden)]
+    pub async fn restart_requested(&self) {
         self.store.restart_requested().await;
     }
 

@@ -1,8 +1,9 @@
-//! Gives a store the secrets for backups and the standby, and opens the storage for the two commands that need no server: the
-//! restore of a whole backup, and the end of a lost master key.
+//! Gives a store the secrets for backups and the standby, and opens the storage for the commands that need no server: the
+//! restore of a whole backup, the rotation of the master key, and the end of a lost one.
 
 use std::cell::RefCell;
 use std::path::Path;
+use std::sync::Arc;
 
 use futures_util::future::join;
 
@@ -12,6 +13,7 @@ use super::credentials::CredentialOrigin;
 use super::credentials::LoadedCredentials;
 use super::layout;
 use super::master_key;
+use super::master_key::OperatorKeys;
 use super::open_store;
 use super::plan::PlanError;
 use super::storage::EngineAccess;
@@ -56,12 +58,9 @@ pub(super) fn load_keys(
     root: LoadedCredentials,
     (store, machine): (&Store, &Machine),
 ) -> Result<RootCredentials, Error> {
-    if let Some(id) = runtime()?.block_on(store.backups().unfinished_restore())? {
-        return Err(Error::Other(format!(
-            "the restore of the backup {id} has not ended; run `holdall backup restore` again"
-        )));
-    }
-    let master_key = opened.master_key(files, config, (store, machine))?;
+    check_restored(store)?;
+    let ring = opened.master_key(files, config, (store, machine))?;
+    let master_key = ring.master_key();
     let (sealing, operator) = (master_key.derive(RecoveryKeys::PURPOSE), config.credentials.clone());
     let seal = |text: &str| sealing.seal(text.as_bytes(), credentials::NAME, machine.entropy.as_ref());
     store.set_recovery_keys(RecoveryKeys {
@@ -73,9 +72,8 @@ pub(super) fn load_keys(
         },
         generated_root: root.private_file().map(|file| seal(&file.text)),
         sealing,
-        can_open: Box::new(move |stored| {
-            master_key::open(stored, &operator).map(drop).map_err(|error| error.to_string())
-        }),
+        ids: ring.ids(),
+        codec: Box::new(OperatorKeys { credentials: operator, entropy: Arc::clone(&machine.entropy) }),
     });
     Ok(RootCredentials { access_key: root.access_key, secret_key: root.secret_key, master_key })
 }
@@ -115,8 +113,10 @@ pub(crate) fn restore_backup(
             "The server needs the HOLDALL_MASTER_KEY that it had at the time of the backup.".to_owned(),
         );
     }
-    let root =
-        key.ok().zip(manifest.generated_root.as_ref()).and_then(|(key, sealed)| generated_root(&key, sealed));
+    let root = key
+        .ok()
+        .zip(manifest.generated_root.as_ref())
+        .and_then(|(key, sealed)| generated_root(&key.master_key(), sealed));
     with_store(config, &machine, |store, opened| {
         let blobs = RefCell::new(Vec::new());
         let restore = store.backups().restore_all(&repository, &manifest, skips_damaged.then_some(&blobs));
@@ -159,11 +159,7 @@ pub(crate) fn give_up_master_key(
     super::storage::check_exists(config)?;
     with_store(config, &machine, |store, opened| {
         let (files, runtime) = (opened.credential_files(), runtime()?);
-        if runtime.block_on(store.engines().servers())?.iter().any(|server| server.is_running) {
-            return Err(Error::Other(
-                "a server is running, and still has the master key. Stop all servers first".to_owned(),
-            ));
-        }
+        check_stopped(store)?;
         if !opened.is_master_key_lost(&files, &config.credentials)? {
             return Err(Error::Other(
                 "the master key can be used with these settings, so nothing needs to be given up".to_owned(),
@@ -176,12 +172,48 @@ pub(crate) fn give_up_master_key(
     })
 }
 
+/// Gives a stopped deployment a new key, and returns the number of its keys. Blocks the thread.
+///
+/// # Errors
+/// A server runs, the site is no primary, or the present key cannot be opened. The key is unchanged then.
+#[doc(hidden)]
+pub fn rotate_deployment_key(config: &Config) -> Result<usize, Error> {
+    let machine = system_machine()?;
+    super::storage::check_exists(config)?;
+    with_store(config, &machine, |store, opened| {
+        check_stopped(store)?;
+        check_restored(store)?;
+        if !runtime()?.block_on(store.role().current())?.is_primary() {
+            return Err(Error::Other("this site gets its key from the primary; rotate it there".to_owned()));
+        }
+        Ok(opened.rotate_master_key(config, &machine)?.ids().len())
+    })
+}
+
+fn check_stopped(store: &Store) -> Result<(), Error> {
+    match runtime()?.block_on(store.engines().servers())?.iter().any(|server| server.is_running) {
+        true => Err(Error::Other(
+            "a server is running, and still has the master key. Stop all servers first".to_owned(),
+        )),
+        false => Ok(()),
+    }
+}
+
+fn check_restored(store: &Store) -> Result<(), Error> {
+    match runtime()?.block_on(store.backups().unfinished_restore())? {
+        Some(id) => Err(Error::Other(format!(
+            "the restore of the backup {id} has not ended; run `holdall backup restore` again"
+        ))),
+        None => Ok(()),
+    }
+}
+
 /// Opens the store without root credentials and without a master key, and closes it after `work`.
-fn with_store(
+fn with_store<T>(
     config: &Config,
     machine: &Machine,
-    work: impl FnOnce(&Store, &OpenedStorage) -> Result<(), Error>,
-) -> Result<(), Error> {
+    work: impl FnOnce(&Store, &OpenedStorage) -> Result<T, Error>,
+) -> Result<T, Error> {
     let opened = layout::open_storage(config, machine, EngineAccess::of(config))?;
     opened.check_moved()?;
     let root = LoadedCredentials {

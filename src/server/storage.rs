@@ -15,7 +15,7 @@ use holdall_core::client::configured_credentials;
 use holdall_core::config::Config;
 use holdall_core::config::Engines;
 use holdall_core::config::NamedDatabase;
-use holdall_core::crypto::MasterKey;
+use holdall_core::crypto::KeyRing;
 use holdall_core::sys::clock::Clock;
 use holdall_core::sys::disk::RealDisk;
 use holdall_engines::meta::Databases;
@@ -188,7 +188,7 @@ impl OpenedStorage {
         files: &CredentialFiles,
         config: &Config,
         (store, machine): (&Store, &Machine),
-    ) -> Result<MasterKey, Error> {
+    ) -> Result<KeyRing, Error> {
         let (credentials, entropy) = (&config.credentials, machine.entropy.as_ref());
         match self {
             Self::Volumes(opened) => {
@@ -213,6 +213,18 @@ impl OpenedStorage {
         match self {
             Self::Volumes(opened) => master_key::is_lost(opened.meta.as_ref(), files, credentials),
             Self::Shared(engines) => master_key::is_lost(engines.metadata.first(), files, credentials),
+        }
+    }
+
+    /// Adds a key to the ring of the deployment.
+    pub(super) fn rotate_master_key(&self, config: &Config, machine: &Machine) -> Result<KeyRing, Error> {
+        let (files, credentials, entropy) =
+            (&self.credential_files(), &config.credentials, machine.entropy.as_ref());
+        match self {
+            Self::Volumes(opened) => master_key::rotate(opened.meta.as_ref(), files, credentials, entropy),
+            Self::Shared(engines) => {
+                master_key::rotate(engines.metadata.first(), files, credentials, entropy)
+            }
         }
     }
 

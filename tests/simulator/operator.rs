@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
 use serde_json::Value;
 use serde_json::json;
 
@@ -204,6 +205,22 @@ impl World<'_> {
         self.command(0, "PUT", "site/standby", &json!({ "url": self.sites[1].cable.url() }))?;
         // A new standby restarts to take the master key. The program does that by itself, the library does not.
         self.sites[1].restart();
+        Ok(true)
+    }
+
+    pub fn rotate_key(&mut self) -> Played {
+        self.sites[0].stop();
+        let rotated = holdall::server::rotate_deployment_key(&self.sites[0].config);
+        self.sites[0].resume();
+        rotated.map_err(|error| error.to_string())?;
+        self.model.end_credentials(|credential| credential.session.is_some());
+        self.resume_jobs(|job| job == "site")?;
+        if let Some(standby) = self.sites.get_mut(1) {
+            standby.cable.mend();
+            let has_key = || standby.running().restart_requested().now_or_never();
+            self.time.until(|| has_key().ok_or_else(|| "the standby has not got the key".to_owned()))?;
+            standby.restart();
+        }
         Ok(true)
     }
 

@@ -111,7 +111,7 @@ fn requests() -> Vec<Step> {
     steps
 }
 
-const COMMANDS: [Step; 22] = [
+const COMMANDS: [Step; 23] = [
     Step::Tune(0, true),
     Step::Chores(60),
     Step::AddStandby,
@@ -120,6 +120,7 @@ const COMMANDS: [Step; 22] = [
     Step::StartJob("sweep"),
     Step::DamageFile { site: 0, file: 0 },
     Step::Kill { site: 0, during: (1, "tmp/d", PIECE) },
+    Step::RotateKey,
     Step::FailOver,
     Step::ChangeUser("bob", UserChange::ApplyLeakedKeys),
     Step::LoseVolume { site: 0 },

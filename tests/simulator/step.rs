@@ -97,6 +97,8 @@ pub enum Step {
     EmptyTrash(usize),
     BackUp,
     RestoreBackup(usize),
+    /// Stops the primary, and rotates the key of the deployment.
+    RotateKey,
     AddStandby,
     RemoveStandby,
     FailOver,

@@ -150,6 +150,7 @@ impl<'a> World<'a> {
             Step::EmptyTrash(slot) => self.empty_trash(slot),
             Step::BackUp => self.back_up(),
             Step::RestoreBackup(slot) => self.restore_backup(slot),
+            Step::RotateKey => self.rotate_key(),
             Step::AddStandby => self.add_standby(),
             Step::RemoveStandby => self.remove_standby(),
             Step::FailOver => self.fail_over(),

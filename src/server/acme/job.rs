@@ -40,12 +40,9 @@ pub(in crate::server) struct AcmeJob {
 }
 
 impl AcmeJob {
-    /// A request of the operator ends the pause of the orders that are due. If none is, it replaces all keys.
+    /// A request of the operator ends the pause of the orders that are due.
     async fn pass(&self, is_requested: bool) -> Result<(), Error> {
         let is_primary = self.store.role().current().await?.is_primary();
-        if is_requested {
-            self.replace_all_unless_due(is_primary).await?;
-        }
         let mut problems = Vec::new();
         for rows in self.names() {
             let problem = self.keep_current(rows, is_primary, is_requested).await;
@@ -62,29 +59,12 @@ impl AcmeJob {
         let now = self.store.now();
         let is_fresh =
             |validity| schedule::is_valid(&validity, now) && now < schedule::renewal(&validity, is_primary);
-        state.is_withdrawn() || !state.validity(&self.site.settings.directory).is_some_and(is_fresh)
+        state.is_withdrawn || !state.validity(&self.site.settings.directory).is_some_and(is_fresh)
     }
 
-    async fn replace_all_unless_due(&self, is_primary: bool) -> Result<(), Error> {
-        for rows in self.names() {
-            if self.is_due(&self.site.load_name(rows).await?, is_primary) {
-                return Ok(());
-            }
-        }
-        for rows in self.names() {
-            let Some((old, _)) = self.site.load_name(rows).await?.current else { continue };
-            let withdrawn = StoredCertificate { is_withdrawn: true, obtained: old.superseded_at(), ..old };
-            // The key of the account goes too.
-            rows.set_orders(&OrderHistory {
-                certificate: Some(withdrawn.clone()),
-                ..OrderHistory::default()
-            })
-            .await?;
-            if is_primary {
-                rows.publish(&withdrawn).await?;
-            }
-        }
-        Ok(())
+    /// Returns whether the account key is that of another authority, or older than the key of the deployment.
+    fn needs_account(&self, rows: CertificateRows<'_>, orders: &OrderHistory) -> bool {
+        orders.directory != self.site.settings.directory || orders.deployment_key != rows.deployment_key()
     }
 
     /// Returns the reason why a name is still due.
@@ -97,10 +77,14 @@ impl AcmeJob {
         let (directory, name, mut state) =
             (&self.site.settings.directory, rows.name, self.site.load_name(rows).await?);
         let may_order = is_requested
-            || state.orders.directory != *directory
-            || state.is_withdrawn() && state.orders.failures == 0
+            || self.needs_account(rows, &state.orders)
             || schedule::may_order(&state.orders, state.validity(directory).as_ref(), self.store.now());
         if may_order && self.is_due(&state, is_primary) {
+            if !is_requested && self.store.holds().awaits_adoption().await? {
+                return Ok(Some(format!(
+                    "the order for {name} is held; run `holdall adopt`, or `holdall job start acme` for this order only"
+                )));
+            }
             self.attempt(rows, state).await?;
             state = self.site.load_name(rows).await?;
         }
@@ -125,7 +109,8 @@ impl AcmeJob {
         rows: CertificateRows<'_>,
         NameState { mut orders, current, .. }: NameState,
     ) -> Result<(), Error> {
-        if orders.directory != self.site.settings.directory {
+        if self.needs_account(rows, &orders) {
+            orders.deployment_key = rows.deployment_key();
             let key = acme::new_account_key().map_err(|error| Error::internal("ACME", error.to_string()))?;
             (orders.directory, orders.account_key, orders.failures) =
                 (self.site.settings.directory.clone(), key.into(), 0);
@@ -135,7 +120,7 @@ impl AcmeJob {
         rows.set_orders(&orders).await?;
         let late = |_| Err(AcmeError::Other("the authority did not finish the order in time".into()));
         let ordered = timer::timeout(ORDER_MAX, self.order(rows, &orders)).await.unwrap_or_else(late);
-        match ordered.and_then(|pem| self.successor(rows.name, pem, current)) {
+        match ordered.and_then(|pem| self.successor(rows, pem, current)) {
             Ok(certificate) => {
                 tracing::info!(name = rows.name, authority = orders.directory, "obtained a certificate");
                 (orders.certificate, orders.failures) = (Some(certificate), 0);
@@ -168,11 +153,12 @@ impl AcmeJob {
     /// Accepts a new certificate, unless clients would refuse it while they accept the current one.
     fn successor(
         &self,
-        name: &str,
+        rows: CertificateRows<'_>,
         pem: Zeroizing<String>,
         current: Option<(StoredCertificate, IssuedCertificate)>,
     ) -> Result<StoredCertificate, AcmeError> {
-        let new = IssuedCertificate::parse(name, &pem).map_err(|error| AcmeError::Other(error.into()))?;
+        let new =
+            IssuedCertificate::parse(rows.name, &pem).map_err(|error| AcmeError::Other(error.into()))?;
         let (now, (stored, old)) = (self.store.now(), current.unzip());
         let is_valid = |certificate| schedule::is_valid(&schedule::validity(&certificate), now);
         if old.is_some_and(is_valid) && !is_valid(new) {
@@ -182,7 +168,7 @@ impl AcmeJob {
         Ok(StoredCertificate {
             directory: self.site.settings.directory.clone(),
             obtained,
-            is_withdrawn: false,
+            deployment_key: rows.deployment_key(),
             pem,
         })
     }

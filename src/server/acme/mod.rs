@@ -39,13 +39,11 @@ struct NameState {
     published: Option<StoredCertificate>,
     /// The newest certificate. One of another authority is used only until the configured one has issued one.
     current: Option<(StoredCertificate, IssuedCertificate)>,
+    /// `true` if the holder of a retired key of the deployment may know the key of that certificate.
+    is_withdrawn: bool,
 }
 
 impl NameState {
-    fn is_withdrawn(&self) -> bool {
-        self.current.as_ref().is_some_and(|(stored, _)| stored.is_withdrawn)
-    }
-
     /// Returns the lifetime of the current certificate, if this authority has issued it.
     fn validity(&self, directory: &str) -> Option<Range<Timestamp>> {
         let (stored, parsed) = self.current.as_ref()?;
@@ -59,7 +57,7 @@ impl AcmeSite {
         let mut missing = Vec::new();
         for name in &self.settings.names {
             match self.load_name(CertificateRows { store, name }).await {
-                Ok(state) if state.is_withdrawn() => {
+                Ok(state) if state.is_withdrawn => {
                     missing.push(format!("the key of {name} is not replaced yet"))
                 }
                 Ok(NameState { current: Some(_), .. }) => {}
@@ -75,15 +73,16 @@ impl AcmeSite {
         let parse = |stored: &StoredCertificate| {
             Some((stored.clone(), IssuedCertificate::parse(rows.name, &stored.pem).ok()?))
         };
-        let current = published
-            .iter()
-            .chain(&orders.certificate)
-            .filter_map(parse)
-            .max_by_key(|(stored, _)| (stored.directory == self.settings.directory, stored.obtained));
+        let is_withdrawn = |stored: &StoredCertificate| stored.deployment_key != rows.deployment_key();
+        let current =
+            published.iter().chain(&orders.certificate).filter_map(parse).max_by_key(|(stored, _)| {
+                (!is_withdrawn(stored), stored.directory == self.settings.directory, stored.obtained)
+            });
         let served =
             self.served.set(rows.name, current.as_ref().map(|(_, parsed)| parsed.clone()), orders.challenge);
         served.map_err(|error| Error::internal("ACME", error.to_string()))?;
-        Ok(NameState { orders, published, current })
+        let is_withdrawn = current.as_ref().is_some_and(|(stored, _)| is_withdrawn(stored));
+        Ok(NameState { orders, published, current, is_withdrawn })
     }
 }
 

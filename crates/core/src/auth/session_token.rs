@@ -185,7 +185,7 @@ fn day(at: Timestamp) -> u32 {
 }
 
 fn day_key(master: &MasterKey, day: u32) -> MasterKey {
-    master.derive(&format!("session-token/{day}"))
+    master.derive_for_tokens(&format!("session-token/{day}"))
 }
 
 #[cfg(test)]

@@ -12,12 +12,16 @@ use zeroize::Zeroizing;
 
 use crate::sys::entropy::Entropy;
 
+pub(super) type KeyBytes = [u8; MasterKey::BYTES];
+
 /// AES-256-GCM (NIST SP 800-38D) with random nonces. One key can safely encrypt 2^32 secrets.
 pub struct MasterKey {
     cipher: Aes256Gcm,
     key: Zeroizing<[u8; MasterKey::BYTES]>,
     /// Identifies the key, so that a wrong key can be distinguished from damaged data.
     id: [u8; ID_BYTES],
+    /// The keys before a rotation, oldest first. They only decrypt.
+    retired: Zeroizing<Vec<KeyBytes>>,
 }
 
 /// Encrypted data cannot be decrypted.
@@ -35,6 +39,8 @@ const ID_BYTES: usize = 4;
 const NONCE_BYTES: usize = 12;
 /// Version of the format of encrypted secrets: `format (1) | key id (4) | nonce (12) | ciphertext and tag`.
 const FORMAT: u8 = 1;
+/// Bytes by which an encrypted secret is longer than the secret, with the tag of 16.
+pub(super) const SEAL_BYTES: usize = 1 + ID_BYTES + NONCE_BYTES + 16;
 
 impl MasterKey {
     /// Length of the key.
@@ -42,24 +48,35 @@ impl MasterKey {
 
     /// Creates the key from its bytes.
     pub fn new(key: [u8; Self::BYTES]) -> Self {
-        let key = Zeroizing::new(key);
-        let mut id = [0; ID_BYTES];
-        let digest = Sha256::new().chain_update(b"holdall:master-key-id:").chain_update(*key).finalize();
-        id.copy_from_slice(&digest[..ID_BYTES]);
-        Self { cipher: Aes256Gcm::new((&*key).into()), key, id }
+        Self::with_retired(key, Vec::new())
+    }
+
+    pub(super) fn with_retired(key: KeyBytes, retired: Vec<KeyBytes>) -> Self {
+        let (key, retired) = (Zeroizing::new(key), Zeroizing::new(retired));
+        Self { cipher: Aes256Gcm::new((&*key).into()), id: id_of(&key), key, retired }
     }
 
     /// Derives a key for one purpose, which does not reveal this key (HMAC-SHA-256 as a pseudo-random
     /// function).
     #[must_use]
     pub fn derive(&self, purpose: &str) -> Self {
+        let derive = |key: &KeyBytes| derive_key(key, purpose.as_bytes());
+        Self::with_retired(derive(&self.key), self.retired.iter().map(derive).collect())
+    }
+
+    /// Derives a key for data that clients hold. It has no retired keys, because their holder could forge such data.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn derive_for_tokens(&self, purpose: &str) -> Self {
         Self::new(derive_key(&self.key, purpose.as_bytes()))
     }
 
     /// Returns a digest of a secret. Without this key, the digest does not help to guess the secret.
+    /// Rows contain such digests, so a rotation does not change them.
     #[doc(hidden)]
     pub fn fingerprint(&self, secret: &str) -> u64 {
-        let digest = derive_key(&self.derive("fingerprint").key, secret.as_bytes());
+        let key = Zeroizing::new(derive_key(self.retired.first().unwrap_or(&self.key), b"fingerprint"));
+        let digest = derive_key(&key, secret.as_bytes());
         digest.first_chunk().copied().map_or(0, u64::from_be_bytes)
     }
 
@@ -79,12 +96,25 @@ impl MasterKey {
         let rest = sealed.strip_prefix(&[FORMAT]).ok_or(UnsealError::Damaged)?;
         let (id, rest) = rest.split_first_chunk::<ID_BYTES>().ok_or(UnsealError::Damaged)?;
         let (nonce, msg) = rest.split_first_chunk::<NONCE_BYTES>().ok_or(UnsealError::Damaged)?;
-        if *id != self.id {
-            return Err(UnsealError::OtherKey);
+        let decrypt = |cipher: &Aes256Gcm| {
+            let opened = cipher.decrypt(&(*nonce).into(), Payload { msg, aad: purpose.as_bytes() });
+            opened.map(Zeroizing::new).map_err(|_| UnsealError::Damaged)
+        };
+        let mut opened = if *id == self.id { decrypt(&self.cipher) } else { Err(UnsealError::OtherKey) };
+        // Ids have 32 bits, and each object has derived keys of its own, so two keys can share an id.
+        let mut candidates = self.retired.iter().rev().filter(|key| id_of(key) == *id);
+        while opened.is_err()
+            && let Some(key) = candidates.next()
+        {
+            opened = decrypt(&Aes256Gcm::new(key.into()));
         }
-        let opened = self.cipher.decrypt(&(*nonce).into(), Payload { msg, aad: purpose.as_bytes() });
-        opened.map(Zeroizing::new).map_err(|_| UnsealError::Damaged)
+        opened
     }
+}
+
+fn id_of(key: &KeyBytes) -> [u8; ID_BYTES] {
+    let digest = Sha256::new().chain_update(b"holdall:master-key-id:").chain_update(key).finalize();
+    digest.first_chunk().copied().unwrap_or_default()
 }
 
 /// Derives the bytes of a key for one purpose. They do not reveal the original key.

@@ -4,10 +4,12 @@
 //! is pure: callers pass the entropy. `store`, `iam` and `ops` call it. It does not depend on authentication.
 
 mod data_key;
+mod key_ring;
 mod master_key;
 mod sealed_body;
 
 pub use data_key::DataKey;
+pub use key_ring::KeyRing;
 pub use master_key::MasterKey;
 pub use master_key::UnsealError;
 pub use sealed_body::BodyKey;

@@ -23,8 +23,8 @@ pub struct StoredCertificate {
     pub directory: String,
     /// Later than that of the certificate that it replaces, whatever the clock says.
     pub obtained: Timestamp,
-    /// `true` if an operator has asked for another key. It is served until that arrives.
-    pub is_withdrawn: bool,
+    /// The key of the deployment at the time of the order. After its rotation, the certificate is served only until it is replaced.
+    pub deployment_key: Option<u64>,
     /// Private key and chain.
     pub pem: Zeroizing<String>,
 }
@@ -43,6 +43,8 @@ pub struct OrderHistory {
     pub directory: String,
     /// In PKCS #8.
     pub account_key: Zeroizing<Vec<u8>>,
+    /// The key of the deployment when the account key was generated.
+    pub deployment_key: Option<u64>,
     /// Beginning of the last order.
     pub ordered: Option<Timestamp>,
     /// Number of orders since the last success.
@@ -62,6 +64,11 @@ pub struct CertificateRows<'a> {
 }
 
 impl CertificateRows<'_> {
+    /// Identifies the key that seals these rows now.
+    pub fn deployment_key(self) -> Option<u64> {
+        self.store.recovery_keys().ok()?.ids.last().copied()
+    }
+
     /// Returns the certificate that travels to backups and to the standby.
     pub async fn published(self) -> Result<Option<StoredCertificate>, Error> {
         self.read(SystemRow::Certificate.key(self.name)).await

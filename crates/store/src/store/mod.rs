@@ -220,7 +220,7 @@ pub use role::STANDBY_QUEUE;
 pub use servers::KnownServer;
 pub use servers::ServerDescription;
 pub use servers::differing_settings;
-pub use site_keys::MasterKeyCheck;
+pub use site_keys::KeyRingCodec;
 pub use site_keys::RecoveryKeys;
 pub use uploads::CompleteOutcome;
 pub use uploads::Completion;

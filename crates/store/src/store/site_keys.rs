@@ -4,30 +4,45 @@ use std::sync::Arc;
 
 use crate::auth::sign::Credentials;
 use crate::base::Timestamp;
+use crate::crypto::KeyRing;
 use crate::crypto::MasterKey;
+use crate::meta::Stored;
+use crate::meta::keys::SystemRow;
+use crate::meta::records::Cursor;
 use crate::store::Error;
 use crate::store::Machine;
 use crate::store::Store;
 
-/// Checks that this server can open a stored master key. The error is a message for the operator.
-pub type MasterKeyCheck = Box<dyn Fn(&[u8]) -> Result<(), String> + Send + Sync>;
+/// Converts between a key ring and the content of its row, with the operator's key if this server has one.
+pub trait KeyRingCodec: Send + Sync {
+    /// The error is a message for the operator.
+    fn open(&self, stored: &[u8]) -> Result<KeyRing, String>;
+    fn seal(&self, ring: &KeyRing) -> Vec<u8>;
+}
 
 /// The secrets of a running server that backups and the standby need.
 pub struct RecoveryKeys {
     /// Seals the targets of backups.
     pub sealing: MasterKey,
-    /// Identifies the master key, and does not reveal it.
+    /// Identifies the first key of the deployment, and does not reveal it.
     pub fingerprint: u64,
+    /// Identifies each key of the ring that this server uses.
+    pub ids: Vec<u64>,
     /// The root credentials, which a standby has too.
     pub root: Credentials,
     /// The file with the root credentials, sealed, if the server has generated them.
     pub generated_root: Option<Vec<u8>>,
-    pub can_open: MasterKeyCheck,
+    pub codec: Box<dyn KeyRingCodec>,
 }
 
 impl RecoveryKeys {
     /// Purpose of the key in [`Self::sealing`], and of what it seals.
     pub const PURPOSE: &'static str = "recovery";
+
+    /// Returns whether this server decrypts all that a ring with these keys has encrypted.
+    pub(crate) fn includes(&self, ids: &[u64]) -> bool {
+        ids.iter().all(|id| self.ids.contains(id))
+    }
 }
 
 impl Store {
@@ -62,10 +77,26 @@ impl Store {
         self.site.restart.notified().await;
     }
 
-    /// Requests a restart if the site must use another master key than this server does.
+    /// Returns the row of the key ring.
+    pub(crate) async fn stored_key_ring(&self) -> Result<Stored<Cursor>, Error> {
+        let row = self.metadata.get(&SystemRow::MasterKey.row()).await?;
+        row.ok_or_else(|| Error::unavailable("the metadata has no master key"))
+    }
+
+    /// Requests a restart if the site must use other keys than this server does.
     pub(crate) async fn check_master_key(&self) -> Result<(), Error> {
-        let own = self.recovery_keys()?.fingerprint;
-        if self.role().current().await?.state.as_ref().is_some_and(|site| site.master_key != own) {
+        let own = self.recovery_keys()?;
+        // Another server may have sealed the same ring with a new key of the operator, which needs no restart.
+        let stored = own.codec.open(&self.stored_key_ring().await?.record.position);
+        if stored.is_ok_and(|ring| ring.ids() != own.ids)
+            || self
+                .role()
+                .current()
+                .await?
+                .state
+                .as_ref()
+                .is_some_and(|site| site.master_key != own.fingerprint)
+        {
             self.site.restart.notify_one();
         }
         Ok(())

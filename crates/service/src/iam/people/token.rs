@@ -33,7 +33,7 @@ impl IamService {
     /// Returns the text of a token. Only [`Self::open_user_token`] with the same purpose accepts it.
     pub(super) fn seal_user_token<T: Serialize>(&self, purpose: &str, token: &UserToken<T>) -> String {
         let json = Zeroizing::new(serde_json::to_vec(token).unwrap_or_default());
-        URL_SAFE_NO_PAD.encode(self.root.master_key.derive(purpose).seal(
+        URL_SAFE_NO_PAD.encode(self.root.master_key.derive_for_tokens(purpose).seal(
             &json,
             purpose,
             self.entropy.as_ref(),
@@ -47,7 +47,8 @@ impl IamService {
         text: &str,
     ) -> Result<(LoadedCaller, T), Error> {
         let sealed = URL_SAFE_NO_PAD.decode(text).map_err(|_| ended())?;
-        let json = self.root.master_key.derive(purpose).open(&sealed, purpose).map_err(|_| ended())?;
+        let json =
+            self.root.master_key.derive_for_tokens(purpose).open(&sealed, purpose).map_err(|_| ended())?;
         let token: UserToken<T> = serde_json::from_slice(&json).map_err(|_| ended())?;
         let user = self.load_user_by_name(token.account, &token.name).await?;
         let user = user.filter(|user| user.caller.user_id() == token.id && token.expires > self.clock.now());

@@ -66,6 +66,9 @@ pub(super) struct BackupOrigin {
     /// `true` if the backup was made with archived content. A new plan for its target continues that.
     #[serde(deserialize_with = "default_at_end")]
     pub(super) includes_archived: bool,
+    /// Identifies the keys of the deployment. If it is empty, there was only the first.
+    #[serde(deserialize_with = "default_at_end")]
+    pub(super) key_ids: Vec<u64>,
 }
 
 /// The checksum of the file was verified, so an error can only mean that the field is absent.

@@ -194,7 +194,7 @@ impl Backups<'_> {
             key_fingerprint: keys.fingerprint,
             stored_master_key: master_key.map(|row| row.record.position).unwrap_or_default(),
             generated_root: keys.generated_root.clone(),
-            origin,
+            origin: BackupOrigin { key_ids: keys.ids.clone(), ..origin },
         })
     }
 

@@ -281,7 +281,8 @@ impl Backups<'_> {
         let repository = Repository::open(target, &self.store.machine()).await?;
         let manifest = repository.manifest(id).await?;
         let segments = repository.segments(&manifest.pages).await?;
-        let has_key = manifest.key_fingerprint == self.store.recovery_keys()?.fingerprint;
+        let keys = self.store.recovery_keys()?;
+        let has_key = manifest.key_fingerprint == keys.fingerprint && keys.includes(&manifest.origin.key_ids);
         Ok((
             BackupRows {
                 repository,
@@ -427,7 +428,7 @@ fn wanted_row(row: &Row, bucket: BucketId, has_key: bool) -> Result<(ObjectKey, 
     object.body.archived = None;
     if !has_key && object.body.encryption.as_ref().is_some_and(|encryption| encryption.needs_master_key()) {
         return refuse(format!(
-            "{key:?} is encrypted with the master key of another deployment; restore the whole backup instead"
+            "{key:?} is encrypted with the master key of another deployment, or of a later state of this one; restore the whole backup instead"
         ));
     }
     Ok((ObjectKey::new(key).or_else(|error| refuse(error.to_string()))?, vec![(place, Some(object))]))

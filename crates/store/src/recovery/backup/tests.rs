@@ -17,6 +17,7 @@ use crate::auth::Secret;
 use crate::auth::sign::Credentials;
 use crate::base::BucketId;
 use crate::base::Timestamp;
+use crate::crypto::KeyRing;
 use crate::crypto::MasterKey;
 use crate::local::temporary_id;
 use crate::meta::Row;
@@ -27,6 +28,7 @@ use crate::meta::records::Cursor;
 use crate::recovery::Recovery as _;
 use crate::recovery::RecoveryError;
 use crate::s3::name::BucketName;
+use crate::store::KeyRingCodec;
 use crate::store::NewObject;
 use crate::store::RecoveryKeys;
 use crate::store::Unthrottled;
@@ -150,13 +152,14 @@ async fn a_second_deployment_must_take_a_target_over() {
 fn with_keys(fixture: Fixture) -> Fixture {
     let root =
         Credentials { access_key: String::new(), secret: Secret::new(String::new()), region: String::new() };
-    let (sealing, can_open) = (MasterKey::new([1; 32]), Box::new(|_: &[u8]| Ok(())));
+    let sealing = MasterKey::new([1; 32]);
     fixture.store.set_recovery_keys(RecoveryKeys {
         sealing,
         fingerprint: 0,
         root,
         generated_root: None,
-        can_open,
+        ids: Vec::new(),
+        codec: Box::new(Unsealed),
     });
     fixture
 }
@@ -363,5 +366,17 @@ fn ids_increase_whatever_the_clock_does() {
         let id = super::catalog::next_id(&newest, Timestamp::from_secs(seconds));
         assert!(id > newest && id.ends_with('Z') && id.len() <= 50, "{id} after {newest}");
         newest = id;
+    }
+}
+
+struct Unsealed;
+
+impl KeyRingCodec for Unsealed {
+    fn open(&self, stored: &[u8]) -> Result<KeyRing, String> {
+        KeyRing::from_bytes(stored).ok_or_else(String::new)
+    }
+
+    fn seal(&self, ring: &KeyRing) -> Vec<u8> {
+        ring.expose().to_vec()
     }
 }

@@ -52,6 +52,8 @@ pub(super) struct SiteMessage {
     pub(super) primary: u64,
     /// Fingerprint of the master key.
     pub(super) master_key: u64,
+    /// Identifies each key of the ring.
+    pub(super) key_ids: Vec<u64>,
     pub(super) token: FencingToken,
     /// `true` if the sender has an archive.
     pub(super) has_archive: bool,
@@ -93,6 +95,8 @@ pub(super) enum SiteRequest {
     Probe,
     /// Name a part file of each of these versions.
     FirstBlobs(Vec<RowKey>),
+    /// Add the keys of this wrapped ring.
+    KeyRing(Vec<u8>),
 }
 
 /// A bucket as the primary has it. Without a row, it does not exist.
@@ -144,6 +148,8 @@ pub(super) enum SiteReply {
     /// The slice that was asked for, unless the receiver cannot read it either.
     Fetched(Option<BlobSlice>),
     FirstBlobs(Vec<(RowKey, BlobId)>),
+    /// The receiver has ignored the request, because it needs the key ring of the sender first.
+    LacksKeyRing,
 }
 
 /// The connection of a primary to its standby. Both have the same root credentials.
@@ -154,6 +160,7 @@ pub(in crate::recovery) struct SiteLink {
     /// The fencing token of the next message.
     pub(super) token: FencingToken,
     has_archive: bool,
+    key_ids: Vec<u64>,
 }
 
 impl SiteLink {
@@ -178,6 +185,7 @@ impl SiteLink {
             state: state.clone(),
             token,
             has_archive,
+            key_ids: store.recovery_keys()?.ids.clone(),
         })
     }
 
@@ -202,7 +210,16 @@ impl SiteLink {
         let Self { token, has_archive, .. } = *self;
         let body = transfer::encode(&(
             PROTOCOL,
-            SiteMessage { term, primary, master_key, token, has_archive, lag, request },
+            SiteMessage {
+                term,
+                primary,
+                master_key,
+                key_ids: self.key_ids.clone(),
+                token,
+                has_archive,
+                lag,
+                request,
+            },
         ));
         let time_max = TIME_MAX + Duration::from_secs((body.len() + awaited) as u64 / RATE_MIN);
         let headers = vec![text_header("content-type", "application/octet-stream")];

@@ -16,6 +16,7 @@
 
 mod batch;
 mod compare;
+mod key_ring;
 mod key_wrap;
 pub mod message;
 mod overtaking;
@@ -30,9 +31,7 @@ use std::time::Duration;
 
 use crate::meta::Stored;
 use crate::meta::Transaction;
-use crate::meta::keys::SystemRow;
 use crate::meta::keys::recovery;
-use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::Event;
 use crate::meta::records::HoldCause;
@@ -114,11 +113,8 @@ impl Sites<'_> {
         if let Some(other) = state.standby.as_ref().filter(|other| *other != url) {
             return refuse(format!("this site has the standby {other}; remove it first"));
         }
-        let stored = self.store.metadata.get::<Cursor>(&SystemRow::MasterKey.row()).await?;
-        let stored = stored.map(|row| row.record.position).unwrap_or_default();
-        let (root, entropy) = (&self.store.recovery_keys()?.root.secret, self.store.machine().entropy);
         let join = SiteRequest::Join {
-            wrapped_master_key: key_wrap::wrap(&stored, root, entropy.as_ref()),
+            wrapped_master_key: self.wrapped_key_ring().await?,
             force,
             own_history_until: self.own_history_until().await?,
         };

@@ -9,7 +9,6 @@ use futures_util::TryStreamExt as _;
 use futures_util::stream;
 
 use super::compare;
-use super::key_wrap;
 use super::message::BucketState;
 use super::message::KeyRows;
 use super::message::PROTOCOL;
@@ -110,8 +109,11 @@ impl Sites<'_> {
             }
             fence.replace(self.store, message.token).await?;
         }
-        // The senders of these do not know the lag.
+        // The senders of these do not know the lag, and send no rows.
         if !matches!(message.request, SiteRequest::Fetch(..) | SiteRequest::Probe) {
+            if let Some(reply) = self.follow_key_ring(&message).await? {
+                return Ok(reply);
+            }
             self.note_contact(&message).await?;
         }
         let (incoming, own_until) = (&self.store.site.incoming, self.own_history_until().await?);
@@ -119,7 +121,7 @@ impl Sites<'_> {
             SiteRequest::Heartbeat { restored, .. } => {
                 self.store.holds().follow_restore(restored).await.map(|()| SiteReply::Done)?
             }
-            SiteRequest::Join { .. } | SiteRequest::Probe => SiteReply::Done,
+            SiteRequest::Join { .. } | SiteRequest::Probe | SiteRequest::KeyRing(_) => SiteReply::Done,
             SiteRequest::Rows(rows) => self.copy_rows(rows, own_until).await.map(|()| SiteReply::Done)?,
             SiteRequest::Receipts(rows) => self.copy_receipts(rows).await.map(|()| SiteReply::Done)?,
             SiteRequest::Buckets { buckets, keeps } => {
@@ -191,10 +193,8 @@ impl Sites<'_> {
         }
         let mut transaction = Transaction::new();
         if !has_same_key {
-            let stored = key_wrap::open(wrapped_master_key, &keys.root.secret)?;
-            (keys.can_open)(&stored)
-                .or_else(|why| refuse(format!("it needs the HOLDALL_MASTER_KEY of this site: {why}")))?;
-            transaction.put(SystemRow::MasterKey.row(), &Cursor { position: stored.to_vec() });
+            let position = keys.codec.seal(&self.unwrap_key_ring(wrapped_master_key)?);
+            transaction.put(SystemRow::MasterKey.row(), &Cursor { position });
         }
         transaction.delete(recovery::site_request());
         transaction.put(fence.row, &message.token);

@@ -302,7 +302,13 @@ impl SiteSession {
 
     /// Sends a request with the lag of this moment.
     pub(super) async fn send(&self, store: &Store, request: SiteRequest) -> Result<SiteReply, RecoveryError> {
-        let answer = self.link.send(request, store.clock.now().since(self.equal_at)).await?;
+        let may_be_ignored = matches!(request, SiteRequest::Heartbeat { .. } | SiteRequest::Probe);
+        let lag = store.clock.now().since(self.equal_at);
+        let mut answer = self.link.send(request, lag).await?;
+        if let SiteReply::LacksKeyRing = answer.reply {
+            self.link.send(SiteRequest::KeyRing(store.sites().wrapped_key_ring().await?), lag).await?;
+            answer.reply = SiteReply::Restarting;
+        }
         self.answered.set(Some((answer.run, answer.wants_promotion)));
         match answer.reply {
             SiteReply::Superseded(term) => {
@@ -317,7 +323,8 @@ impl SiteSession {
                 store.holds().place(HoldCause::Outdated(url.to_owned())).await?;
                 return super::refuse_outdated(url);
             }
-            SiteReply::Restarting => {}
+            SiteReply::Restarting if may_be_ignored => {}
+            SiteReply::Restarting => return super::batch::unexpected(&answer.reply),
             _ => self.is_token_accepted.set(true),
         }
         Ok(answer.reply)

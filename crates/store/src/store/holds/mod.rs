@@ -55,6 +55,16 @@ impl Holds<'_> {
         Ok(can_be_held(job) && self.list().await?.iter().any(|hold| hold.jobs.iter().any(|held| held == job)))
     }
 
+    /// Returns whether this may be a copy that runs beside its original, and that no operator has adopted.
+    pub async fn awaits_adoption(self) -> Result<bool, Error> {
+        Ok(self
+            .list()
+            .await?
+            .iter()
+            .flat_map(|hold| &hold.jobs)
+            .any(|job| SENDING_JOBS.contains(&job.as_str())))
+    }
+
     /// Returns the holds that are in force.
     pub async fn list(self) -> Result<Vec<JobHold>, Error> {
         let (cache, generation) = (&self.store.site.holds.cached, self.store.metadata.bucket_generation());
