@@ -66,7 +66,11 @@ impl LogFilters {
     /// Applies the level of the log, whether it has every request, and the kinds of audit records.
     pub fn apply(&self, log: &Log, records: Option<Records>) {
         let records = Audit::records_or_default(records, self.audit_file.is_some());
-        *self.server_log.write() = with_audit(filter(log), records, self.audit_file.is_none());
+        *self.server_log.write() = match (&self.audit_file, records) {
+            // Strangers can fill the file and its queue with refusals, which must not erase the record of a change.
+            (Some(_), Records::All) => with_audit(filter(log), Records::Changes, true),
+            (file, _) => with_audit(filter(log), records, file.is_none()),
+        };
         if let Some(audit_file) = &self.audit_file {
             *audit_file.write() = with_audit(Targets::new(), records, true);
         }

@@ -71,6 +71,11 @@ fn the_audit_log_contains_changes_without_secrets() {
         assert_eq!(record["resource"], format!("arn:aws:iam::000000000000:user/{user}"));
     }
     assert!(!std::fs::read_to_string(&file).unwrap().contains(value_of("SecretAccessKey")));
+    let log = process.log();
+    assert!(
+        log.contains("iam:UpdateUser") && !log.contains("iam:DeleteUser"),
+        "the log has only the changes: {log}"
+    );
 }
 
 #[test]
