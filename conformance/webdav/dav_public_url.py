@@ -1,6 +1,10 @@
 """A whole site on the S3 listener, with `listen.public_url`."""
 
+import itertools
 import json
+import re
+import subprocess
+import tempfile
 from urllib.parse import urlsplit
 
 import dav
@@ -13,6 +17,7 @@ from dav import Site
 from dav import check
 from writers import Folder
 
+import server as holdall
 from s3 import Client
 
 PAGE = b"<script>document.title = localStorage.length</script>"
@@ -79,6 +84,35 @@ def without_webdav(site: Site) -> None:
     publish(site, HOLDALL_WEBDAV_ADDRESS="off")
     visitor = Dav(site.server.port, "", "")
     equal((visitor.send("GET", "/status.php").status, json.loads(visitor.send("GET", "/-/api/settings").body)["webdav"]), (404, None))
+
+
+@check("only the first start prints a link, which creates one administrator")
+def first_administrator(_: Site) -> None:
+    port, visits = holdall.free_port(), []
+    url = f"http://127.0.0.1:{port}"
+    command = [holdall.binary(), "serve", "--public-url", url, "--address", f"127.0.0.1:{port}", "--admin-address", "127.0.0.1:0"]
+    with tempfile.TemporaryDirectory() as home:
+        for _start in range(2):
+            with subprocess.Popen(command, cwd=home, env={"HOME": home, "HOLDALL_CONSOLE_ADDRESS": "off"}, text=True,
+                                  stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
+                try:
+                    banner = "".join(itertools.takewhile(lambda line: "Create a bucket" not in line, process.stdout or []))
+                    true(url in banner, "the server has started")
+                    visits += [visit(port, code, name) for code in re.findall(rf"{url}/#/invitation/(\S+)", banner) for name in ("ann", "bob")]
+                finally:
+                    process.terminate()
+    equal(visits, [200, None])
+
+
+def visit(port: int, code: str, name: str) -> int | None:
+    """Uses an invitation. Returns the status of a call of the admin API by the new user, if there is one."""
+    reply = Dav(port, "", "").send("POST", "/-/api/register", json.dumps({"code": code, "name": name, "password": PASSWORD}).encode(),
+                                   headers={"content-type": "application/json"})
+    if reply.status != 200:
+        return None
+    session = json.loads(reply.body)
+    client = Client(port, session["access_key"], session["secret_key"])
+    return int(client.request("GET", "/-/api/admin/v1/status", headers={"x-amz-security-token": session["session_token"]})[0])
 
 
 if __name__ == "__main__":

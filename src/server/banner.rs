@@ -51,6 +51,8 @@ pub struct StartupBanner {
     access_key: String,
     secret_key: Option<String>,
     origin: CredentialOrigin,
+    /// URL that creates the first administrator.
+    invitation: Option<String>,
 }
 
 impl StartupBanner {
@@ -83,6 +85,7 @@ impl StartupBanner {
             access_key: root.access_key.clone(),
             secret_key: None,
             origin: root.origin.clone(),
+            invitation: None,
         };
         match opened {
             OpenedStorage::Volumes(opened) => banner.describe_volumes(config, opened, root),
@@ -118,6 +121,11 @@ impl StartupBanner {
             ));
         }
         Ok(Self { copies, layout, pools, ..self })
+    }
+
+    /// Adds an invitation for a new deployment, but only beside the root secret: other output can go to a log that many can read.
+    pub(super) fn offer_invitation(&mut self, invite: impl FnOnce() -> Option<String>) {
+        self.invitation = (self.is_new && self.secret_key.is_some()).then(invite).flatten();
     }
 
     /// Returns the access key of root, and its secret key if this start has generated it.
@@ -295,6 +303,12 @@ impl StartupBanner {
             writeln!(f, "  {:<12} {url}  (must lead to {})", "site", self.address)?;
         }
         self.write_credentials(f)?;
+        if let Some(url) = &self.invitation {
+            writeln!(
+                f,
+                "\nCreate the first administrator. This link works once, within 24 hours:\n\n  {url}"
+            )?;
+        }
         writeln!(f, "\nCreate a bucket:\n\n  {}\n", self.connect())
     }
 }

@@ -5,6 +5,7 @@ use super::*;
 fn banner(origin: CredentialOrigin, secret_key: Option<&str>) -> StartupBanner {
     let space = Space { total_bytes: 3 << 40, available_bytes: 5 << 29 };
     StartupBanner {
+        invitation: None,
         engines: None,
         volumes: vec![("/d1".into(), Some(space)), ("/d2".into(), None)],
         absent: Vec::new(),

@@ -24,6 +24,7 @@ pub mod doctor;
 pub(crate) mod engines;
 mod error;
 mod events;
+mod first_administrator;
 mod jobs;
 mod layout;
 mod listeners;
@@ -244,6 +245,7 @@ fn start_on(
     if !is_moving && !store.health().is_trial() && prepare_store(&store)? {
         apply_setup(config, &service)?;
         left_out.extend(default_buckets::create(&config.default_buckets, &service)?);
+        banner.offer_invitation(|| first_administrator::invite(config, &service));
     }
     let targets = Arc::new(EventTargets::of_settings(&config.events.targets));
     let replication = ReplicationControl::new(&machine.clock);
