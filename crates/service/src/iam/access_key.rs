@@ -141,15 +141,21 @@ pub async fn create(
     owner: &TargetUser,
     new: &CreateAccessKeyInput,
 ) -> Result<CreatedAccessKey, Error> {
-    put(call, owner, new, false).await
+    put(call, owner, new, None).await
 }
 
-/// Creates a key. With `replaces`, the same commit ends the owner's key with that id, and all that derives from it.
+/// The replacement of the owner's key with the same id. All that derives from that key ends.
+#[derive(Clone, Copy)]
+pub(crate) struct KeyReplacement {
+    pub(crate) is_active: bool,
+}
+
+/// Creates or replaces a key, in one commit.
 pub(crate) async fn put(
     call: &IamContext<'_>,
     owner: &TargetUser,
     new: &CreateAccessKeyInput,
-    replaces: bool,
+    replacement: Option<KeyReplacement>,
 ) -> Result<CreatedAccessKey, Error> {
     if let Some(policy) = &new.policy {
         document::check(policy, PolicyType::Identity, POLICY_CHARS_MAX)?;
@@ -169,9 +175,9 @@ pub(crate) async fn put(
         let (id, secret) = new.given.clone().unwrap_or_else(make);
         let key = identity_keys::access_key(&id);
         let mut others = read_all(transaction, owner).await?;
-        others.retain(|other| !replaces || other.id != id);
+        others.retain(|other| replacement.is_none() || other.id != id);
         check_count(&others, policies.is_empty())?;
-        if replaces {
+        if replacement.is_some() {
             revoke(transaction, owner, &id, Some(&secret)).await?;
             transaction.delete(identity_keys::access_key_use(&id));
             transaction.end_sessions_of_key(&id).await?;
@@ -186,7 +192,7 @@ pub(crate) async fn put(
                 TargetUser::Root => AccessKeyOwner::Root,
                 TargetUser::User(name) => AccessKeyOwner::User(name.to_string()),
             },
-            is_active: true,
+            is_active: replacement.is_none_or(|replacement| replacement.is_active),
             created: call.service.clock.now(),
             expires: earliest(new.expires, limits.expires.filter(|_| is_own)),
             description: new.description.clone(),

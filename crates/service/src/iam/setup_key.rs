@@ -30,7 +30,7 @@ impl SetupKey<'_> {
     ) -> Result<Option<String>, Error> {
         let (service, Self { owner, id, secret }) = (call.service, *self);
         if let Some(key) = service.record::<AccessKey>(&identity_keys::access_key(id)).await?
-            && service.decrypt_secret(id, &key.secret)?.matches(secret)
+            && self.is_secret_of(call, &key)?
         {
             return Ok(None);
         }
@@ -50,7 +50,11 @@ impl SetupKey<'_> {
         else {
             return Ok(false);
         };
-        Ok(!service.decrypt_secret(self.id, &key.secret)?.matches(self.secret))
+        Ok(!self.is_secret_of(call, &key)?)
+    }
+
+    pub(crate) fn is_secret_of(&self, call: &IamContext<'_>, key: &AccessKey) -> Result<bool, Error> {
+        Ok(call.service.decrypt_secret(self.id, &key.secret)?.matches(self.secret))
     }
 
     /// Records that the key has the secret of the file.

@@ -221,3 +221,21 @@ async fn an_expired_entry_does_not_hide_that_its_key_still_works() {
     server.apply(file).await.unwrap();
     assert!(!server.reads(&caller("OWN", "leaked-secret", None)).await);
 }
+
+#[actix_rt::test]
+async fn only_a_new_secret_enables_a_disabled_key() {
+    let server = Server::with_file().await;
+    let policy =
+        r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"*"}]}"#;
+    server
+        .apply(json!({ "key": [{ "access_key": "OWN", "secret_key": "leaked-secret", "active": false }] }))
+        .await
+        .unwrap();
+    for (secret, works) in [("leaked-secret", false), ("second-secret", true)] {
+        server
+            .apply(json!({ "key": [{ "access_key": "OWN", "secret_key": secret, "policy": policy }] }))
+            .await
+            .unwrap();
+        assert_eq!(server.reads(&caller("OWN", secret, None)).await, works);
+    }
+}

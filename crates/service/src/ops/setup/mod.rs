@@ -219,7 +219,7 @@ impl<'a> SetupRun<'a> {
     ) -> Result<(), Error> {
         let (SetupKey { owner, id, secret }, call) = (*key, self.call("iam:GetAccessKey", account)?);
         let current = existing(access_key::owner(&call, id).await)?;
-        let replaces = current.is_some();
+        let mut replacement = None;
         if let Some(current) = current {
             let is_same_owner = match (&current.1, owner) {
                 (TargetUser::User(current), TargetUser::User(wanted)) => current.eq_ignore_ascii_case(wanted),
@@ -232,6 +232,10 @@ impl<'a> SetupRun<'a> {
             if access_key::matches(&call, id, secret, wanted.policy.as_ref()).await? {
                 return Ok(());
             }
+            // A new policy must not enable a secret that somebody has disabled.
+            let old = access_key::get(&call, id).await?.1;
+            let is_active = wanted.active.unwrap_or(old.is_active || !key.is_secret_of(&call, &old)?);
+            replacement = Some(access_key::KeyReplacement { is_active });
         }
         let new = access_key::CreateAccessKeyInput {
             given: Some((id.to_owned(), secret.clone())),
@@ -240,8 +244,8 @@ impl<'a> SetupRun<'a> {
             description: wanted.description.clone(),
             expires,
         };
-        access_key::put(&self.call("iam:CreateAccessKey", account)?, owner, &new, replaces).await?;
-        self.add_change("key", id, if replaces { "updated" } else { "created" });
+        access_key::put(&self.call("iam:CreateAccessKey", account)?, owner, &new, replacement).await?;
+        self.add_change("key", id, if replacement.is_some() { "updated" } else { "created" });
         Ok(())
     }
 
