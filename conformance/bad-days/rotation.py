@@ -1,5 +1,8 @@
 """The rotation of the key of a deployment, with sessions, backups, a second site and lost metadata."""
 
+import os
+import signal
+
 import checks
 from checks import equal
 from checks import true
@@ -7,6 +10,7 @@ from place import Place
 from place import check
 from place import scratch
 from place import started
+from process import until
 from versions import ask
 
 from s3 import without_namespace
@@ -99,6 +103,31 @@ def lost_metadata(_: None) -> None:
         place.type("rm -r disk*/meta; holdall check --rebuild-metadata --yes $VOLUMES")
         place.server.start()
         record.compare()
+
+
+@check("the command reports generated root credentials, another user, and a key file that it cannot write")
+def obstacles(_: None) -> None:
+    with scratch() as (folder, ends):
+        place = Place(folder / "site", ends)
+        started(place)
+        place.server.stop()
+        true("disk2/credentials.toml" in place.type(f"touch disk2/credentials.toml; {ROTATE}", code=1), "the generated credentials")
+        place.type(f"{ROTATE} --keep-root-credentials; rm disk2/credentials.toml")
+        true("disk1/master-key.hex" in place.type(f"mkdir disk1/master-key.new; {ROTATE}", code=1), "the file")
+        if os.geteuid() == 0:
+            true("another user" in place.type(f"chown -R nobody $VOLUMES; {ROTATE}", code=1), "the owner")
+
+
+@check("a server that was frozen during a rotation stops if it cannot open the new key")
+def frozen_server(_: None) -> None:
+    with scratch() as (folder, ends):
+        place = Place(folder / "site", ends, shared=True)
+        started(place)
+        place.server.process.send_signal(signal.SIGSTOP)
+        line = f"HOLDALL_OLD_MASTER_KEY=$HOLDALL_MASTER_KEY HOLDALL_MASTER_KEY={os.urandom(32).hex()} {ROTATE}"
+        until("the rotation", lambda: place.shell(line).returncode == 0, pause=2)
+        place.server.process.send_signal(signal.SIGCONT)
+        until("the end of the server", lambda: place.server.process.poll() == 1)
 
 
 if __name__ == "__main__":

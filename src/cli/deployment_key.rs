@@ -33,6 +33,9 @@ Examples:
         /// Configuration file in TOML [default: none] [env: HOLDALL_CONFIG]
         #[arg(long, value_name = "FILE")]
         config: Option<PathBuf>,
+        /// Accept that generated root credentials stay on the volumes, although each copy of the old key has them too
+        #[arg(long)]
+        keep_root_credentials: bool,
         /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
@@ -41,14 +44,14 @@ Examples:
 
 /// Runs `holdall deployment-key`.
 pub(super) fn run(args: &DeploymentKeyArgs) -> anyhow::Result<()> {
-    let DeploymentKeyCommand::Rotate { volumes, config, yes } = &args.command;
+    let DeploymentKeyCommand::Rotate { volumes, config, keep_root_credentials, yes } = &args.command;
     let config = settings::for_storage(config.as_ref(), vec![("storage.volumes", volumes.clone())])?.config;
     confirm(
         *yes,
         "rotate",
         "All sessions and temporary credentials end, and certificates from ACME are ordered again.",
     )?;
-    let number = server::rotate_deployment_key(&config)?;
+    let number = server::rotate_deployment_key(&config, *keep_root_credentials)?;
     say!("Key {number} of the deployment encrypts from now on. Start the server, and create a backup.");
     if config.credentials.master_key.is_none() {
         say_aside!("The new key is stored unencrypted, because HOLDALL_MASTER_KEY is not set.");

@@ -313,10 +313,7 @@ fn serve(
             Some(Request::Reload) => reloads.iter_mut().for_each(|reload| reload()),
             Some(Request::Stop(name)) => break (name, Ending::Stop),
             None => {
-                break (
-                    "none: this standby starts again with the master key of its primary",
-                    Ending::Restart,
-                );
+                break ("none: the server starts again with the new master key of its site", Ending::Restart);
             }
         }
     };

@@ -8,6 +8,8 @@
 //! The first volumes have a file with the same content. If all metadata is lost and rebuilt from part files,
 //! the master key comes from this file, so encrypted data stays readable.
 
+use std::cmp::Reverse;
+use std::path::Path;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -22,9 +24,9 @@ use holdall_core::crypto::MasterKey;
 use holdall_core::crypto::UnsealError;
 use holdall_core::sys::disk::read_private_file;
 use holdall_core::sys::disk::replace_private_file;
+use holdall_core::sys::disk::would_lock_out_owner;
 use holdall_core::sys::entropy::Entropy;
 use holdall_engines::meta::CommitError;
-use holdall_engines::meta::Expect;
 use holdall_engines::meta::MetadataStore;
 use holdall_engines::meta::ReadLevel;
 use holdall_engines::meta::RowKey;
@@ -41,6 +43,9 @@ const NAME: &str = "master-key";
 
 /// Name of the file with the content of the row, as hexadecimal digits.
 const FILE: &str = "master-key.hex";
+
+/// Name under which a file is kept if it has more keys than the row, as after a rollback of the metadata alone.
+const KEPT_FILE: &str = "master-key.kept";
 
 /// Number of volumes with a copy of the file.
 const COPIES: usize = 3;
@@ -76,7 +81,7 @@ fn is_committed(outcome: Result<u64, CommitError>) -> Result<bool, Error> {
     match outcome {
         Ok(_) => Ok(true),
         Err(CommitError::Conflict { .. }) => Ok(false),
-        Err(error) => Err(unusable(&format!("it cannot be stored: {error}"))),
+        Err(error) => Err(Error::Other(format!("the master key cannot be stored: {error}"))),
     }
 }
 
@@ -112,13 +117,27 @@ pub(super) fn load_or_generate(
             return Err(unusable("none of the present volumes contains it, but an absent one may; mount it"));
         }
     };
-    if let Some(row) = row.as_ref().filter(|_| is_current) {
-        copy_to_volumes(&row.record.position, &files.roots);
-    } else if !store(meta, row.as_ref(), files, sealed(&ring, credentials, entropy))? {
+    let current = row.as_ref().filter(|_| is_current).map(|row| row.record.position.clone());
+    let stored = current.unwrap_or_else(|| sealed(&ring, credentials, entropy));
+    if !is_current && !replace_row(meta, row.as_ref(), &stored)? {
         // Another server has written the row since it was read.
         return load_or_generate(meta, files, credentials, entropy);
     }
+    if let Err(error) = copy_to_volumes(&stored, &files.roots) {
+        tracing::warn!(%error, "the master key could not be copied to all volumes");
+    }
     Ok(ring)
+}
+
+/// Refuses root on the volumes of another user, whose server could not start afterwards.
+pub(super) fn check_user(volumes: &[PathBuf]) -> Result<(), Error> {
+    match volumes.iter().find(|volume| would_lock_out_owner(&volume.join(FILE))) {
+        Some(volume) => Err(Error::Other(format!(
+            "{} belongs to another user; run the command as that user",
+            volume.display()
+        ))),
+        None => Ok(()),
+    }
 }
 
 /// Adds a key that encrypts from now on, and returns the ring. After a crash, the row decides, and the next start writes the files.
@@ -134,46 +153,33 @@ pub(super) fn rotate(
         load(row.as_ref(), files, credentials)?.ok_or_else(|| refusal("the deployment has none yet"))?;
     let full = || refusal(&format!("a deployment can have at most {} keys", KeyRing::KEYS_MAX));
     let ring = old.rotated(entropy).ok_or_else(full)?;
-    match store(meta, row.as_ref(), files, sealed(&ring, credentials, entropy))? {
-        true => Ok(ring),
-        false => Err(refusal("another process has changed it; repeat the command")),
+    let stored = sealed(&ring, credentials, entropy);
+    if !replace_row(meta, row.as_ref(), &stored)? {
+        return Err(refusal("another process has changed it; repeat the command"));
     }
+    copy_to_volumes(&stored, &files.roots).map(|()| ring)
 }
 
-/// Returns the latest state of the ring, and whether the row has it in the form that the settings require. The row of an outdated
-/// replica, and the file of a volume that was absent, can be from before a rotation.
+/// Returns the ring, and whether the row has it in the form that the settings require.
 fn load(
     row: Option<&Stored<Cursor>>,
     files: &CredentialFiles,
     credentials: &Credentials,
 ) -> Result<Option<(KeyRing, bool)>, Error> {
-    let copies = read_files(&files.roots);
-    let Some(stored) = row.map(|row| &row.record.position).or(copies.first()) else { return Ok(None) };
-    let (ring, is_current) = unseal(stored, credentials)?;
-    let later =
-        copies.iter().filter_map(|copy| open(copy, credentials).ok()).find(|copy| copy.extends(&ring));
-    Ok(Some(later.map_or((ring, is_current && row.is_some()), |later| (later, false))))
+    match row {
+        Some(row) => unseal(&row.record.position, credentials).map(Some),
+        None => latest_file(&files.roots, credentials)
+            .map(|stored| Ok((open(&stored, credentials)?, false)))
+            .transpose(),
+    }
 }
 
-/// Replaces the row, and then the files. Returns `false` if the row has changed since it was read.
-fn store(
-    meta: &impl KeyRow,
-    old: Option<&Stored<Cursor>>,
-    files: &CredentialFiles,
-    position: Vec<u8>,
-) -> Result<bool, Error> {
-    let (key, record, mut transaction) =
-        (SystemRow::MasterKey.row(), Cursor { position }, Transaction::new());
-    transaction.expect(match old {
-        Some(row) => Expect::Revision(key.clone(), row.revision),
-        None => Expect::Absent(key.clone()),
-    });
-    transaction.put(key, &record);
-    let is_stored = meta.write(transaction)?;
-    if is_stored {
-        copy_to_volumes(&record.position, &files.roots);
-    }
-    Ok(is_stored)
+/// Returns `false` if the row has changed since it was read.
+fn replace_row(meta: &impl KeyRow, old: Option<&Stored<Cursor>>, stored: &[u8]) -> Result<bool, Error> {
+    let (key, mut transaction) = (SystemRow::MasterKey.row(), Transaction::new());
+    transaction.expect_unchanged(key.clone(), old.map(|row| row.revision));
+    transaction.put(key, &Cursor { position: stored.to_vec() });
+    meta.write(transaction)
 }
 
 /// Returns the file for volumes that get a metadata replica while the server runs.
@@ -213,8 +219,7 @@ pub(super) fn replace(
     let mut transaction = Transaction::new();
     transaction.put(SystemRow::MasterKey.row(), &Cursor { position: position.clone() });
     meta.write(transaction)?;
-    copy_to_volumes(&position, &files.roots);
-    Ok(())
+    copy_to_volumes(&position, &files.roots)
 }
 
 fn operator_key(credentials: &Credentials) -> Option<MasterKey> {
@@ -227,28 +232,50 @@ fn sealed(ring: &KeyRing, credentials: &Credentials, entropy: &dyn Entropy) -> V
         .map_or_else(|| ring.expose().to_vec(), |key| key.seal(ring.expose(), NAME, entropy))
 }
 
-/// Returns the contents of the readable files on the volumes, those with the most keys first.
-fn read_files(volumes: &[PathBuf]) -> Vec<Vec<u8>> {
+/// Returns the content of the first file with the most keys, because a volume can have missed a rotation. Damaged files come last.
+fn latest_file(volumes: &[PathBuf], credentials: &Credentials) -> Option<Vec<u8>> {
     let read = |volume: &PathBuf| hex::decode(read_private_file(&volume.join(FILE)).ok()??.trim()).ok();
-    let mut contents = Vec::from_iter(volumes.iter().filter_map(read));
-    contents.sort_by_key(|stored| std::cmp::Reverse(KeyRing::count_in(stored)));
-    contents
+    let is_damaged = |stored: &[u8]| {
+        KeyRing::from_bytes(stored).is_none()
+            && operator_key(credentials)
+                .is_some_and(|key| key.open(stored, NAME) == Err(UnsealError::Damaged))
+    };
+    volumes
+        .iter()
+        .filter_map(read)
+        .min_by_key(|stored| (is_damaged(stored), Reverse(KeyRing::count_in(stored))))
 }
 
-/// Writes the file to each of the first volumes that lacks it, and to every volume that has older content: that may be the key
+/// Writes the file to each of the first volumes that lacks it, and to every volume that has other content: that may be the key
 /// without encryption.
-fn copy_to_volumes(stored: &[u8], volumes: &[PathBuf]) {
-    let text = Zeroizing::new(hex::encode(stored));
-    for (number, path) in volumes.iter().map(|volume| volume.join(FILE)).enumerate() {
-        let is_due = match read_private_file(&path) {
-            Ok(Some(there)) => there != *text,
-            Ok(None) => number < COPIES,
-            Err(_) => true,
-        };
-        if is_due && let Err(error) = replace_private_file(&path, text.as_bytes()) {
-            tracing::warn!(path = %path.display(), %error, "the master key could not be copied to this volume");
-        }
+fn copy_to_volumes(stored: &[u8], volumes: &[PathBuf]) -> Result<(), Error> {
+    let failure = |(number, volume): (usize, &PathBuf)| {
+        let error = copy_to_volume(stored, volume, number < COPIES).err()?;
+        Some(format!("{}: {error}", volume.join(FILE).display()))
+    };
+    match Vec::from_iter(volumes.iter().enumerate().filter_map(failure)).join("; ").as_str() {
+        "" => Ok(()),
+        failures => Err(Error::Other(format!(
+            "the metadata has the key, but its rebuild would need files that cannot be written ({failures}). Correct that, and start the server, which writes them"
+        ))),
     }
+}
+
+fn copy_to_volume(stored: &[u8], volume: &Path, must_have_it: bool) -> std::io::Result<()> {
+    let (text, path) = (Zeroizing::new(hex::encode(stored)), volume.join(FILE));
+    let has_more_keys = |there: &str| {
+        hex::decode(there.trim()).is_ok_and(|there| KeyRing::count_in(&there) > KeyRing::count_in(stored))
+    };
+    match read_private_file(&path) {
+        Ok(Some(there)) if there == *text => return Ok(()),
+        Ok(None) if !must_have_it => return Ok(()),
+        Ok(Some(there)) if has_more_keys(&there) => {
+            replace_private_file(&volume.join(KEPT_FILE), there.as_bytes())?;
+            tracing::error!(volume = %volume.display(), "the metadata is older than a rotation of the key; the later keys are now in {KEPT_FILE}");
+        }
+        _ => {}
+    }
+    replace_private_file(&path, text.as_bytes())
 }
 
 /// Decrypts the stored key. Returns it, and whether it is stored as the current configuration requires.

@@ -89,7 +89,7 @@ fn no_volume_keeps_the_plain_key_after_it_is_sealed() {
 }
 
 #[test]
-fn neither_an_outdated_file_nor_an_outdated_row_undoes_a_rotation() {
+fn neither_an_outdated_file_nor_an_outdated_row_destroys_a_later_key() {
     let ([absent, present, rebuilt], entropy) = ([(); 3].map(|()| TempDir::new().unwrap()), seeded());
     let both =
         CredentialFiles { roots: vec![absent.path().into(), present.path().into()], may_generate: true };
@@ -101,7 +101,8 @@ fn neither_an_outdated_file_nor_an_outdated_row_undoes_a_rotation() {
         load_or_generate(&empty, &both, &keys(None, None), &entropy).is_err(),
         "only the old key is unsealed"
     );
-    for meta in [&empty, &outdated] {
-        assert_eq!(load_or_generate(meta, &both, &sealing, &entropy).unwrap().ids(), new.ids());
-    }
+    assert_eq!(load_or_generate(&empty, &both, &sealing, &entropy).unwrap().ids(), new.ids());
+    let later = read_private_file(&present.path().join(FILE)).unwrap();
+    load_or_generate(&outdated, &both, &keys(None, None), &entropy).unwrap();
+    assert_eq!(read_private_file(&present.path().join(KEPT_FILE)).unwrap(), later);
 }

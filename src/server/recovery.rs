@@ -175,9 +175,10 @@ pub(crate) fn give_up_master_key(
 /// Gives a stopped deployment a new key, and returns the number of its keys. Blocks the thread.
 ///
 /// # Errors
-/// A server runs, the site is no primary, or the present key cannot be opened. The key is unchanged then.
+/// A server runs, the site is no primary, or the key cannot be opened or stored.
 #[doc(hidden)]
-pub fn rotate_deployment_key(config: &Config) -> Result<usize, Error> {
+pub fn rotate_deployment_key(config: &Config, keeps_root_credentials: bool) -> Result<usize, Error> {
+    master_key::check_user(&config.storage.volumes)?;
     let machine = system_machine()?;
     super::storage::check_exists(config)?;
     with_store(config, &machine, |store, opened| {
@@ -186,8 +187,22 @@ pub fn rotate_deployment_key(config: &Config) -> Result<usize, Error> {
         if !runtime()?.block_on(store.role().current())?.is_primary() {
             return Err(Error::Other("this site gets its key from the primary; rotate it there".to_owned()));
         }
+        if !keeps_root_credentials {
+            check_no_generated_root(&opened.credential_files())?;
+        }
         Ok(opened.rotate_master_key(config, &machine)?.ids().len())
     })
+}
+
+/// A start without configured credentials would use these files, whatever the server uses now.
+fn check_no_generated_root(files: &CredentialFiles) -> Result<(), Error> {
+    let paths = files.roots.iter().map(|root| root.join(credentials::NAME)).filter(|path| path.exists());
+    match Vec::from_iter(paths.map(|path| path.display().to_string())).join(" ").as_str() {
+        "" => Ok(()),
+        paths => Err(Error::Other(format!(
+            "a disk or backup with the old key also has the generated root credentials. Set new ones and delete {paths}, or use --keep-root-credentials"
+        ))),
+    }
 }
 
 fn check_stopped(store: &Store) -> Result<(), Error> {

@@ -210,7 +210,7 @@ impl World<'_> {
 
     pub fn rotate_key(&mut self) -> Played {
         self.sites[0].stop();
-        let rotated = holdall::server::rotate_deployment_key(&self.sites[0].config);
+        let rotated = holdall::server::rotate_deployment_key(&self.sites[0].config, false);
         self.sites[0].resume();
         rotated.map_err(|error| error.to_string())?;
         self.model.end_credentials(|credential| credential.session.is_some());

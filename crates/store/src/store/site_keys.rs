@@ -86,9 +86,9 @@ impl Store {
     /// Requests a restart if the site must use other keys than this server does.
     pub(crate) async fn check_master_key(&self) -> Result<(), Error> {
         let own = self.recovery_keys()?;
-        // Another server may have sealed the same ring with a new key of the operator, which needs no restart.
-        let stored = own.codec.open(&self.stored_key_ring().await?.record.position);
-        if stored.is_ok_and(|ring| ring.ids() != own.ids)
+        // The ring may be sealed with an operator's key that this server lacks. It only grows, so its length shows a rotation.
+        let stored = self.stored_key_ring().await?.record.position;
+        if KeyRing::count_in(&stored) != own.ids.len()
             || self
                 .role()
                 .current()

@@ -35,6 +35,7 @@ pub use private::create_private_file;
 pub use private::is_readable_by_others;
 pub use private::read_private_file;
 pub use private::replace_private_file;
+pub use private::would_lock_out_owner;
 pub use real::RealDisk;
 pub use root::is_on_root;
 pub use sim::Lasts;

@@ -57,6 +57,11 @@ fn sync_parent(path: &Path) -> io::Result<()> {
     RealDisk.sync_dir(path.parent().unwrap_or_else(|| Path::new(".")))
 }
 
+/// Returns whether this process is root, and a file belongs to another user, who could not read the private files that it creates.
+pub fn would_lock_out_owner(path: &Path) -> bool {
+    rustix::process::geteuid().is_root() && std::fs::metadata(path).is_ok_and(|metadata| metadata.uid() != 0)
+}
+
 /// Returns whether users other than its owner can read or change a file. The group of a file that belongs to root can read it:
 /// this is how packages and Kubernetes give a secret to a service.
 pub fn is_readable_by_others(path: &Path) -> io::Result<bool> {

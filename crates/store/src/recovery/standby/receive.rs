@@ -111,10 +111,10 @@ impl Sites<'_> {
         }
         // The senders of these do not know the lag, and send no rows.
         if !matches!(message.request, SiteRequest::Fetch(..) | SiteRequest::Probe) {
+            self.note_contact(&message).await?;
             if let Some(reply) = self.follow_key_ring(&message).await? {
                 return Ok(reply);
             }
-            self.note_contact(&message).await?;
         }
         let (incoming, own_until) = (&self.store.site.incoming, self.own_history_until().await?);
         Ok(match message.request {
