@@ -18,7 +18,9 @@ KUBERNETES = ["1.27", kubernetes_validate.latest_version()]
 SCALE_OUT = ["scaleOut.enabled=true", "existingSecret=secrets"]
 ONLY_S3 = 'config=[listen]\naddress = ":9100" # S3\nadmin_address = "127.0.0.1:9001"\n\n[console]\naddress = "off"'
 WEBDAV = 'config=[webdav]\naddress = ":9103"'
+SITE = 'config=[listen]\npublic_url = "https://files.example.com:8443/"'
 MODES = {
+    "a site": [f'{SITE}\ntrusted_proxies = ["10.0.0.0/8"]', "ingress.enabled=true", "ingress.tlsSecret=tls"],
     "WebDAV": [WEBDAV, "service.webdav=true"],
     "one server": [],
     "three volumes": ["storage.volumes=3", "storage.className=local"],
@@ -90,6 +92,36 @@ class Chart(unittest.TestCase):
             for service in ["holdall", "holdall-admin"]:
                 self.assertEqual(render(*values)["Service", service]["spec"]["selector"].get("statefulset.kubernetes.io/pod-name"), pod)
 
+    def test_only_the_container_that_records_has_a_token(self):
+        # `--reuse-values` from an earlier chart has no `record`.
+        for values in [[], ["record=null"]]:
+            objects = render("serviceAccountName=archive", *values)
+            pod = objects["StatefulSet", "holdall"]["spec"]["template"]["spec"]
+            tokens = {item["name"]: "record-account" in str(item) for item in pod["initContainers"] + pod["containers"]}
+            self.assertEqual(tokens, {"check": False, "holdall": False, "record": True})
+            self.assertEqual(objects["RoleBinding", "holdall-deployment"]["subjects"][0]["name"], "archive")
+            self.assertTrue(all(rule["resourceNames"] for rule in objects["Role", "holdall-deployment"]["rules"]))
+        for values in [["record.enabled=false"], SCALE_OUT]:
+            objects = render(*values)
+            self.assertNotIn(("Role", "holdall-deployment"), objects)
+            self.assertNotIn("serviceAccountToken", str(objects))
+
+    def test_the_record_keeps_the_class_of_service(self):
+        small = {"cpu": "20m", "memory": "32Mi"}
+        for value, expected in [
+            ("resources.limits.cpu=500m", {"requests": small, "limits": small}),
+            ("resources=null", {}),
+            ("record.resources.limits.memory=64Mi", {"limits": {"memory": "64Mi"}}),
+        ]:
+            self.assertEqual(render(value)["StatefulSet", "holdall"]["spec"]["template"]["spec"]["containers"][1]["resources"], expected)
+
+    def test_the_ingress_has_the_public_url(self):
+        for more in [[], ["ingress.consoleHosts[0]=files.example.com"], ["ingress.hosts={s3.example.com,files.example.com}"]]:
+            ingress = render(*MODES["a site"], *more)["Ingress", "holdall"]["spec"]
+            ports = [(rule["host"], rule["http"]["paths"][0]["backend"]["service"]["port"]["name"]) for rule in ingress["rules"]]
+            self.assertEqual(ports, [("s3.example.com", "s3"), ("files.example.com", "s3")])
+            self.assertEqual(ingress["tls"][0]["hosts"], ["s3.example.com", "files.example.com"])
+
     def test_webdav_is_published_on_request(self):
         for values, expected in [([WEBDAV], ["s3", "console"]), (MODES["WebDAV"], ["s3", "console", "webdav"])]:
             objects = render(*values)
@@ -123,6 +155,8 @@ class Chart(unittest.TestCase):
             (['config=[storage]\nvolumes = ["/data"]'], "remove storage.volumes"),
             (['config=[listen]\naddress = "127.0.0.1:9000"'], "loopback"),
             (['config=[console]\naddress = ":9001"'], "same port"),
+            ([SITE, "ingress.enabled=true"], "needs listen.trusted_proxies"),
+            ([f'{SITE}\nadmin_address = "127.0.0.1:9001"'], "the probes need"),
             ([ONLY_S3, "monitoring.enabled=true"], "admin listener"),
             ([ONLY_S3, "ingress.enabled=true", "ingress.consoleHosts[0]=files.example.com"], "needs the console"),
         ]:

@@ -26,6 +26,12 @@ storage:
   # Default: the default class of the cluster.
   className: ""
 
+# The pod records its deployment in a ConfigMap, and from then on refuses empty volumes. This needs a Role.
+record:
+  enabled: true
+  # Of the container that writes the record. Default: 20m and 32Mi, where `resources` has an amount.
+  resources: {}
+
 # Many servers without volumes, which share a database and a part store (docs/scale-out.md). Needs `existingSecret`.
 scaleOut:
   enabled: false
@@ -60,6 +66,7 @@ ingress:
   enabled: false
   className: ""
   # "*.s3.example.com" as well, for buckets in the host name.
+  # The host of `listen.public_url` in `config` is added.
   hosts: [s3.example.com]
   # Names of the console, the page for people.
   consoleHosts: []

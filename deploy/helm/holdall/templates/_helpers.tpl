@@ -51,10 +51,25 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- if include "holdall.setting" (list . "webdav" "address") }}{{ include "holdall.port" (list . "webdav" "address" 0) }}{{ end }}
 {{- end }}
 
+{{- define "holdall.publicUrl" }}{{ include "holdall.setting" (list . "listen" "public_url") | lower | trimSuffix "/" }}{{ end }}
+
+{{- /* Not empty if the server has files with certificates. */}}
+{{- define "holdall.hasCertificates" }}
+{{- if or .Values.tls.secret (include "holdall.setting" (list . "tls" "certificate")) (include "holdall.setting" (list . "tls" "directory")) }}true{{ end }}
+{{- end }}
+
+{{- /* Not empty if the server obtains its certificate by ACME. */}}
+{{- define "holdall.usesAcme" }}
+{{- $isDirect := has (include "holdall.setting" (list . "listen" "trusted_proxies")) (list "" "[]") }}
+{{- if and (hasPrefix "https:" (include "holdall.publicUrl" .)) (not (include "holdall.hasCertificates" .)) }}
+{{- if or $isDirect (include "holdall.setting" (list . "acme" "directory")) }}true{{ end }}
+{{- end }}
+{{- end }}
+
 {{- /* A probe. It asks the S3 listener if the kubelet cannot use the admin listener. Arguments: root, and live or ready. */}}
 {{- define "holdall.probe" -}}
 {{- $root := index . 0 }}
-{{- $tls := or $root.Values.tls.secret (include "holdall.setting" (list $root "tls" "certificate")) (include "holdall.setting" (list $root "tls" "directory")) }}
+{{- $tls := include "holdall.hasCertificates" $root }}
 {{- $adminTls := include "holdall.setting" (list $root "tls" "admin") | default (empty $root.Values.tls.secret | toString) }}
 {{- if and (include "holdall.adminPort" $root) (not (include "holdall.setting" (list $root "tls" "client_ca"))) -}}
 path: /health/{{ index . 1 }}
@@ -67,4 +82,69 @@ port: s3
 {{- if $tls }}
 scheme: HTTPS
 {{- end }}
+{{- end }}
+
+{{- define "holdall.image" -}}
+image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{- end }}
+
+{{- define "holdall.securityContext" -}}
+allowPrivilegeEscalation: false
+readOnlyRootFilesystem: true
+capabilities:
+  drop: [ALL]
+{{- end }}
+
+{{- /* Not empty if the pod records its deployment. After `--reuse-values` from an earlier chart, the value `record` is missing. */}}
+{{- define "holdall.records" }}
+{{- if and (not .Values.scaleOut.enabled) (ne (toString (.Values.record).enabled) "false") }}true{{ end }}
+{{- end }}
+
+{{- /* The resources of the container `record`: small amounts of those that the server has, so that the pod keeps its class of service. */}}
+{{- define "holdall.recordResources" }}
+{{- $resources := dict }}
+{{- range $kind, $amounts := pick (.Values.resources | default dict) "requests" "limits" }}
+{{- $small := dict }}
+{{- range $resource, $amount := dict "cpu" "20m" "memory" "32Mi" }}
+{{- if get ($amounts | default dict) $resource }}{{ $_ := set $small $resource $amount }}{{ end }}
+{{- end }}
+{{- $_ := set $resources $kind $small }}
+{{- end }}
+{{- toYaml ((.Values.record).resources | default $resources) }}
+{{- end }}
+
+{{- /* A container that runs files/record.sh. Arguments: root, and check or write. */}}
+{{- define "holdall.recordContainer" -}}
+{{- $root := index . 0 }}
+{{- $name := include "holdall.name" $root -}}
+{{ include "holdall.image" $root }}
+command: [sh, /scripts/record.sh, {{ index . 1 }}]
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext: {{- include "holdall.securityContext" $root | nindent 2 }}
+env:
+  - name: NAME
+    value: {{ $name }}
+  - name: POD
+    valueFrom:
+      fieldRef: {fieldPath: metadata.name}
+  - name: NAMESPACE
+    valueFrom:
+      fieldRef: {fieldPath: metadata.namespace}
+  # The kubelet reads it, so a start does not depend on the network of the pod.
+  - name: RECORDED
+    valueFrom:
+      configMapKeyRef: {name: {{ $name }}-deployment, key: deployment-id, optional: true}
+volumeMounts:
+  - name: record-scripts
+    mountPath: /scripts
+  {{- if eq (index . 1) "write" }}
+  - name: record-account
+    mountPath: /account
+  {{- end }}
+  {{- range until (int $root.Values.storage.volumes) }}
+  - name: volume-{{ add1 . }}
+    mountPath: /volumes/{{ add1 . }}
+    readOnly: true
+  {{- end }}
 {{- end }}

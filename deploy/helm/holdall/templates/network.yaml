@@ -12,6 +12,20 @@
 {{- if and .Values.monitoring.enabled (not $admin) }}
 {{- fail "monitoring needs the admin listener: remove listen.admin_address from config" }}
 {{- end }}
+{{- if include "holdall.usesAcme" . }}
+{{- if .Values.ingress.enabled }}
+{{- fail "config: behind an Ingress, listen.public_url needs listen.trusted_proxies and no acme.directory, or the server would expect TLS" }}
+{{- else if not $admin }}
+{{- fail "config: with a certificate by ACME, the probes need the admin listener; remove listen.admin_address" }}
+{{- end }}
+{{- end }}
+{{- $site := regexReplaceAll "^.*//|:[0-9]+$" (include "holdall.publicUrl" .) "" }}
+{{- $hosts := .Values.ingress.hosts }}
+{{- $consoleHosts := .Values.ingress.consoleHosts }}
+{{- if $site }}
+{{- $hosts = append $hosts $site | uniq }}
+{{- $consoleHosts = without ($consoleHosts | default list) $site }}
+{{- end }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -102,10 +116,10 @@ spec:
   {{- with .Values.ingress.tlsSecret }}
   tls:
     - secretName: {{ . }}
-      hosts: {{- toYaml (concat $.Values.ingress.hosts $.Values.ingress.consoleHosts) | nindent 8 }}
+      hosts: {{- toYaml (concat $hosts $consoleHosts) | nindent 8 }}
   {{- end }}
   rules:
-    {{- range .Values.ingress.hosts }}
+    {{- range $hosts }}
     - host: {{ . | quote }}
       http:
         paths:
@@ -117,7 +131,7 @@ spec:
                 port:
                   name: s3
     {{- end }}
-    {{- range .Values.ingress.consoleHosts }}
+    {{- range $consoleHosts }}
     - host: {{ . | quote }}
       http:
         paths:

@@ -39,6 +39,7 @@ spec:
       annotations:
         # A change of the settings restarts the server.
         checksum/config: {{ .Values.config | sha256sum }}
+        kubectl.kubernetes.io/default-container: holdall
     spec:
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
@@ -51,10 +52,15 @@ spec:
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
       # Longer than listen.shutdown_grace.
       terminationGracePeriodSeconds: 60
+      {{- if not $scaleOut }}
+      initContainers:
+        - name: check
+          {{- include "holdall.recordContainer" (list . "check") | nindent 10 }}
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+      {{- end }}
       containers:
         - name: holdall
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "holdall.image" . | nindent 10 }}
           args:
             - serve
             - --config=/etc/holdall/holdall.toml
@@ -68,6 +74,10 @@ spec:
             # Commands in the pod need the settings of the server.
             - name: HOLDALL_CONFIG
               value: /etc/holdall/holdall.toml
+          {{- if not $scaleOut }}
+            - name: HOLDALL_VOLUMES
+              value: /volumes/{1...{{ .Values.storage.volumes }}}
+          {{- end }}
           {{- if .Values.tls.secret }}
             - name: HOLDALL_TLS_CERTIFICATE
               value: /tls/tls.crt
@@ -106,11 +116,7 @@ spec:
                 command: [sleep, "5"]
           {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
+          securityContext: {{- include "holdall.securityContext" . | nindent 12 }}
           volumeMounts:
             - name: config
               mountPath: /etc/holdall
@@ -130,6 +136,11 @@ spec:
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- if include "holdall.records" . }}
+        - name: record
+          {{- include "holdall.recordContainer" (list . "write") | nindent 10 }}
+          resources: {{- include "holdall.recordResources" . | nindent 12 }}
+        {{- end }}
       volumes:
         - name: config
           configMap:
@@ -143,6 +154,16 @@ spec:
         {{- if not $scaleOut }}
         - name: state
           emptyDir: {}
+        - name: record-scripts
+          configMap:
+            name: {{ $name }}-scripts
+        {{- end }}
+        {{- if include "holdall.records" . }}
+        - name: record-account
+          projected:
+            sources:
+              - serviceAccountToken: {path: token}
+              - configMap: {name: kube-root-ca.crt}
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
