@@ -3,6 +3,8 @@
 
 Usage: archives.py wheel FOLDER VERSION PLATFORM PROGRAM        PLATFORM is a tag such as manylinux_2_28_x86_64
        archives.py npm FOLDER VERSION CPU=PROGRAM...            CPU is x64 or arm64
+
+The variable NOTICES names a folder of notices.py. Archives for tests can do without it.
 """
 
 import base64
@@ -11,6 +13,7 @@ import hashlib
 import io
 import json
 import os
+import re
 import stat
 import sys
 import tarfile
@@ -56,12 +59,23 @@ class Member(NamedTuple):
     mode: int = 0o644
 
 
+def notices(licences: str, bills: str) -> list[Member]:
+    """Returns the licences of others and the bill of materials, with these prefixes."""
+    folder = os.environ.get("NOTICES")
+    places = {"third-party.txt": licences, "holdall.cdx.json": bills}
+    return [Member(prefix + name, Path(folder, name).read_bytes()) for name, prefix in places.items()] if folder else []
+
+
 def record_line(member: Member) -> str:
     digest = base64.urlsafe_b64encode(hashlib.sha256(member.content).digest()).rstrip(b"=").decode()
     return f"{member.name},sha256={digest},{len(member.content)}\n"
 
 
 def build_wheel(folder: Path, version: str, platform: str, program: str) -> None:
+    # Cargo's 1.0.0-rc.1 is Python's 1.0.0rc1. A hyphen would end the version in the name of the file.
+    version = re.sub(r"-(?:(a)lpha|(b)eta|(rc))\.?(?=\d+$)", r"\1\2\3", version)
+    if "-" in version:
+        sys.exit(f"holdall: a wheel cannot have the version {version}; use -alpha.N, -beta.N or -rc.N")
     info, tag = f"holdall-{version}.dist-info", f"py3-none-{platform}"
     sources = sorted(path for path in (HERE / "python" / "holdall").iterdir() if path.is_file())
     members = [
@@ -71,6 +85,7 @@ def build_wheel(folder: Path, version: str, platform: str, program: str) -> None
         Member(f"{info}/WHEEL", f"Wheel-Version: 1.0\nGenerator: holdall\nRoot-Is-Purelib: false\nTag: {tag}\n".encode()),
         Member(f"{info}/entry_points.txt", ENTRY_POINTS.encode()),
         Member(f"{info}/licenses/LICENSE", LICENSE.read_bytes()),
+        *notices(f"{info}/licenses/", f"{info}/sboms/"),
     ]
     members.append(Member(f"{info}/RECORD", ("".join(map(record_line, members)) + f"{info}/RECORD,,\n").encode()))
     with zipfile.ZipFile(folder / f"holdall-{version}-{tag}.whl", "w") as archive:
@@ -87,6 +102,7 @@ def build_npm(folder: Path, version: str, programs: dict[str, str]) -> None:
         Member("package.json", json.dumps(manifest, indent=2).encode()),
         Member("README.md", README.read_bytes()),
         Member("LICENSE", LICENSE.read_bytes()),
+        *notices("", ""),
         *(Member(name, (source / name).read_bytes()) for name in ("index.js", "index.d.ts")),
         Member("holdall", (source / "holdall").read_bytes(), 0o755),
         *(Member(f"programs/{cpu}/holdall", Path(path).read_bytes(), 0o755) for cpu, path in sorted(programs.items())),

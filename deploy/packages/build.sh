@@ -34,7 +34,7 @@ common_files() { # common_files PROGRAM TREE: the files of all architectures, at
     install -D -m 644 holdall.service "$2/usr/lib/systemd/system/holdall.service"
     install -D -m 644 sysusers.conf "$2/usr/lib/sysusers.d/holdall.conf"
     install -D -m 644 holdall.toml "$2/etc/holdall/holdall.toml"
-    install -D -m 644 ../../LICENSE "$share/doc/holdall/copyright"
+    ./notices.py select,hdfs "$share/doc/holdall"
     "$1" manual "$share"
     gzip -9n "$share"/man/man1/*
     # Debian's zsh looks here.
@@ -84,11 +84,12 @@ SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || 
 export VERSION SOURCE_DATE_EPOCH
 
 common_files "$native" "$work/common"
+export NOTICES=$work/common/usr/share/doc/holdall
 rm -f "$folder"/{holdall[-_][0-9]*,SHA256SUMS}
 for_npm=()
 for program in "${programs[@]}"; do
     packages_of "$program"
 done
 ./archives.py npm "$folder" "$VERSION" "${for_npm[@]}"
-./sbom.py select,hdfs >"$folder/holdall-$VERSION.cdx.json"
+cp "$NOTICES/holdall.cdx.json" "$folder/holdall-$VERSION.cdx.json"
 (cd "$folder" && sha256sum holdall[-_][0-9]* >SHA256SUMS)

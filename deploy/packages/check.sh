@@ -48,13 +48,24 @@ for script in "$work"/control/{postinst,prerm,postrm}; do
     sh -n "$script"
 done
 bash -n "$tree/usr/share/bash-completion/completions/holdall.bash"
-python3 - <<'PYTHON'
-import glob, json
+python3 - "$tree/usr/share/doc/holdall" <<'PYTHON'
+import glob, json, pathlib, sys, tarfile, zipfile
 
 document = json.load(open(glob.glob("holdall-*.cdx.json")[0]))
 names = {component["name"] for component in document["components"]}
-assert {"actix-web", "librocksdb-sys", "hdfs-native"} <= names, names
+assert {"actix-web", "librocksdb-sys", "hdfs-native", "rocksdb", "mimalloc", "preact", "htm", "pdfjs-dist", "core-js"} <= names, names
 assert "proptest" not in names, "the bill of materials has a crate that only tests use"
+
+folder = pathlib.Path(sys.argv[1])
+assert json.loads((folder / "holdall.cdx.json").read_text()) == document
+lines = set((folder / "third-party.txt").read_text().splitlines())
+for component in document["components"]:
+    if "hashes" in component or component["purl"].startswith("pkg:npm/"):
+        assert f"{component['name']} {component['version']}" in lines, f"{component['purl']} has no licence text"
+wheel, npm = zipfile.ZipFile(glob.glob("*.whl")[0]), tarfile.open(glob.glob("*.tgz")[0])
+for name in ("third-party.txt", "holdall.cdx.json"):
+    [member] = [path for path in wheel.namelist() if path.endswith(name)]
+    assert wheel.read(member) == npm.extractfile(f"package/{name}").read() == (folder / name).read_bytes(), name
 PYTHON
 
 # The unit is valid, and has few rights.

@@ -31,9 +31,13 @@ rpm:
   buildhost: localhost
 overrides:
   deb:
-    # For thumbnails of HEIC, AVIF, TIFF and films.
+    # For previews of HEIC, AVIF, TIFF, films and documents.
     recommends:
       - ffmpeg
+      - fonts-liberation2
+      - libreoffice-calc-nogui | libreoffice-calc
+      - libreoffice-impress-nogui | libreoffice-impress
+      - libreoffice-writer-nogui | libreoffice-writer
       - libvips-tools
     depends:
       - ca-certificates
@@ -44,6 +48,9 @@ overrides:
   rpm:
     recommends:
       - /usr/bin/ffmpeg
+      - libreoffice-calc
+      - libreoffice-impress
+      - libreoffice-writer
       - vips-heif
       - vips-tools
     depends:
