@@ -1,6 +1,9 @@
-# A small image with the one binary. Build from the root of the repository: `make image`.
-# With `--build-context build=FOLDER`, it takes the finished FOLDER/programs/amd64/holdall or FOLDER/programs/arm64/holdall.
+# The image of the server. Build from the root of the repository: `make image`.
+# With `--build-context build=FOLDER`, it takes the finished FOLDER/programs/amd64/holdall or FOLDER/programs/arm64/holdall,
+# and the licences in FOLDER/doc.
 ARG RUST_VERSION=1.95
+# slim has only the server. full adds the programs for previews, and the client library of Ceph.
+ARG VARIANT=slim
 FROM docker.io/library/rust:${RUST_VERSION}-bookworm AS manifests
 # The internal crates without their code, which cargo needs to find the sources of RocksDB.
 COPY crates /source/crates
@@ -25,8 +28,11 @@ COPY docs/openapi.json ./docs/
 ARG TARGETARCH
 RUN . /rocksdb.env && cargo build --release --locked --features select,hdfs \
     && mkdir -p /programs/$TARGETARCH && strip --strip-debug -o /programs/$TARGETARCH/holdall target/release/holdall
+COPY LICENSE ./
+COPY deploy/packages ./deploy/packages
+RUN deploy/packages/notices.py select,hdfs /doc
 
-FROM docker.io/library/debian:bookworm-slim
+FROM docker.io/library/debian:bookworm-slim AS slim
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libstdc++6 ca-certificates curl \
     && rm -rf /var/lib/apt/lists/* \
@@ -37,7 +43,18 @@ RUN install -d -o holdall -g holdall /export /bitnami/minio/data \
     && chmod 711 /root \
     && ln -s /usr/local/bin/entrypoint.sh /usr/bin/minio \
     && ln -s /usr/local/bin/entrypoint.sh /usr/bin/docker-entrypoint.sh
+
+FROM slim AS full
+RUN apt-get update \
+    && apt-get install -y --no-install-recommends libvips-tools libheif1 ffmpeg librados2 \
+        libreoffice-writer-nogui libreoffice-calc-nogui libreoffice-impress-nogui \
+        fonts-liberation2 fonts-crosextra-carlito fonts-wqy-microhei \
+    && rm -rf /var/lib/apt/lists/*
+
+FROM ${VARIANT}
 ARG TARGETARCH
+# A pattern, because a folder with finished programs may lack it.
+COPY --from=build /doc* /usr/share/doc/holdall/
 COPY --from=build /programs/$TARGETARCH/holdall /usr/local/bin/holdall
 COPY docker/entrypoint.sh /usr/local/bin/entrypoint.sh
 COPY docker/health.sh /usr/local/bin/holdall-health

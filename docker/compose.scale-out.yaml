@@ -63,8 +63,9 @@ services:
 
   parts:
     <<: *holdall
-    command: ["serve", "/volumes/1"]
+    command: ["serve"]
     environment:
+      HOLDALL_VOLUMES: /volumes/1
       HOLDALL_ACCESS_KEY: ${HOLDALL_ACCESS_KEY}
       HOLDALL_SECRET_KEY: ${HOLDALL_SECRET_KEY}
       HOLDALL_SETUP_FILE: /etc/holdall-setup.toml

@@ -7,9 +7,11 @@ services:
       context: ..
       dockerfile: docker/Dockerfile
     image: holdall:latest
-    command: ["serve", "/volumes/1", "/volumes/2", "/volumes/3"]
-    # Root credentials from your shell. If they are not set, the first start generates them and prints them once in the log.
+    command: ["serve"]
     environment:
+      # A variable and no arguments, so that `holdall doctor` and `holdall check` in the container know the volumes too.
+      - HOLDALL_VOLUMES=/volumes/{1...3}
+      # Root credentials from your shell. If they are not set, the first start generates them and prints them once in the log.
       - HOLDALL_ACCESS_KEY
       - HOLDALL_SECRET_KEY
     ports:

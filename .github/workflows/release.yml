@@ -90,10 +90,15 @@ jobs:
             mkdir -p "built/programs/$architecture"
             tar -xf packages/*-"$architecture".tar.gz -C "built/programs/$architecture" --strip-components 3 --wildcards '*/usr/bin/holdall'
           done
+          mkdir built/doc
+          tar -xf packages/*-amd64.tar.gz -C built/doc --strip-components 5 --wildcards '*/usr/share/doc/holdall/*'
           image=ghcr.io/${GITHUB_REPOSITORY,,}
-          docker buildx build --file docker/Dockerfile --build-context build=built --platform linux/amd64,linux/arm64 \
-            --tag "$image:${GITHUB_REF_NAME#v}" --metadata-file image.json --push .
-          cosign sign --yes "$image@$(jq -r '."containerimage.digest"' image.json)"
+          for variant in slim full; do
+            tag=${GITHUB_REF_NAME#v}-$variant
+            docker buildx build --file docker/Dockerfile --build-context build=built --platform linux/amd64,linux/arm64 \
+              --build-arg VARIANT=$variant --tag "$image:${tag%-slim}" --metadata-file image.json --push .
+            cosign sign --yes "$image@$(jq -r '."containerimage.digest"' image.json)"
+          done
       - name: Sign the checksums, and attach all files to a draft
         env:
           GH_TOKEN: ${{ github.token }}
