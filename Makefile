@@ -4,7 +4,7 @@
 SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help run build check test test-all select conformance s3-tests model simulate bench profile instructions drill fleet races route-costs image package
+.PHONY: help run build check test test-all test-deploy select conformance s3-tests model simulate bench profile instructions drill fleet races route-costs image package
 
 # Installs and builds what the machine lacks, and sets the environment of a build in the recipe.
 environment := environment=$$(setup/env.sh) && eval "$$environment"
@@ -20,6 +20,7 @@ help:
 	@echo "make check        formatting, lints, the rules of tests/tidy.rs, the alerts and the Helm chart"
 	@echo "make test         everything that must pass before a change is merged (ARGS=\"cargo boto3\" for some steps, ARGS=--list)"
 	@echo "make test-all     the same and the slow suites, before a release (ARGS=extra for the slow ones only)"
+	@echo "make test-deploy  run the images, the compose files, the package and the Helm chart, as root (ARGS=deploy-chart)"
 	@echo "make select       only the Rust tests of SQL over objects"
 	@echo "make conformance  real clients against a server"
 	@echo "make s3-tests     the public ceph/s3-tests suite against a server"
@@ -32,7 +33,7 @@ help:
 	@echo "make bench        rates and latencies, also of other servers if they are installed"
 	@echo "make profile      CPU time of the five main workloads (ARGS=\"--only get:4KiB\")"
 	@echo "make instructions instructions of frequent operations, compared with the recorded ones (ARGS=--record)"
-	@echo "make image        a container image"
+	@echo "make image        a container image (VARIANT=full adds the programs for previews, and the library of Ceph)"
 	@echo "make package      .deb, .rpm, tarball, wheel and npm package; prints their folder (ARCHITECTURES=\"x86_64 aarch64\")"
 
 run:
@@ -49,6 +50,9 @@ test:
 
 test-all:
 	@$(environment) && tests/run.sh $(or $(ARGS),test extra)
+
+test-deploy:
+	@$(environment) && tests/run.sh $(or $(ARGS),deploy)
 
 select:
 	@$(environment) && cargo test --locked --workspace --features failpoints,select,hdfs --lib --test it -- select $(ARGS)
@@ -92,8 +96,11 @@ profile:
 instructions:
 	@$(environment) && benches/instructions.sh $(ARGS)
 
+VARIANT := slim
+suffix := $(filter-out -slim,-$(VARIANT))
 image:
-	docker build --file docker/Dockerfile --tag holdall:$(shell sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml | head -1) --tag holdall:latest .
+	docker build --file docker/Dockerfile --build-arg VARIANT=$(VARIANT) \
+	    --tag holdall:$(shell sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml | head -1)$(suffix) --tag holdall:latest$(suffix) .
 
 ARCHITECTURES ?= $(shell uname -m)
 packages := $${CARGO_TARGET_DIR:-$${HOLDALL_CACHE:-$$HOME/.cache/holdall}/target}/packages

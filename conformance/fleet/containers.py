@@ -105,6 +105,7 @@ class Machine:
             "systemd-nspawn", "--quiet", "--boot", "--register=no", "--keep-unit", "--console=pipe", "--link-journal=no",
             "--resolv-conf=off", "--timezone=off", "--settings=no", f"--machine={name}", f"--directory={self.root}",
             f"--network-namespace-path=/run/netns/{name}", "--capability=CAP_NET_ADMIN", f"--bind={self.node}:/dev/sdb",
+            "--system-call-filter=landlock_create_ruleset landlock_add_rule landlock_restrict_self",
             # A machine whose drill has died ends at once, and does not shut down for minutes.
             f"--bind={folder}/backup:/backup", "--kill-signal=SIGKILL",
         ], home / "console.log", network.environment)

@@ -1,4 +1,5 @@
-"""The steps of `make check` (the group `check`) and `make test` (`test`), and those that `make test-all` adds (`extra`).
+"""The steps of `make check` (the group `check`) and `make test` (`test`), those that `make test-all` adds (`extra`), and those
+of `make test-deploy` (`deploy`).
 
 Commands run in the root of the repository. HOLDALL_BIN is the server, and TEST_LOGS a folder for files of the run. A step
 that is earlier in the list starts earlier, so the long ones come first.
@@ -81,6 +82,12 @@ def with_three(name: str, command: str) -> Step:
     return Step(f"three-{name}", command, (*EXTRA, "fleet", "three"), load=1.5, needs=("server",), after=("build",), limit=3600)
 
 
+def deployed(name: str, after: tuple[str, ...] = ()) -> Step:
+    """Returns a step of conformance/containers. On a new machine it first installs Debian, and may build the earlier release."""
+    return Step(f"deploy-{name}", f"conformance/containers/check.sh {name}", ("deploy",), load=1.5, needs=("server",), after=after,
+                limit=2 * BUILD_LIMIT)
+
+
 def with_optimised_server(step: Step) -> Step:
     """Returns the step with the server of the profile `quick` in place of the debug build."""
     return replace(step, command=f'export HOLDALL_BIN="$CARGO_TARGET_DIR/quick/holdall"\n{step.command}', needs=("optimised",))
@@ -160,6 +167,10 @@ STEPS = [
     part_store("hdfs", "HOLDALL_TEST_HDFS", EXTRA, JAVA),
     part_store("azure", "HOLDALL_TEST_AZURE", EXTRA),
     Step("packages", 'deploy/packages/check.sh "$HOLDALL_BIN"', EXTRA, Kind.CHECK, needs=("server",), packages=("systemd-analyze:systemd",)),
+    deployed("image"),
+    # Both use the same storage of images.
+    deployed("chart", after=("deploy-image",)),
+    deployed("service"),
     check("format", "cargo fmt --all --check"),
     check("tidy", TIDY, ("check",)),
     check("ruff", 'python=$(setup/python.sh); "$python/ruff" check --no-cache --quiet .'),

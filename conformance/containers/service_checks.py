@@ -1,0 +1,108 @@
+"""The Debian package under systemd, on a machine that has the recommended packages. check.sh starts this."""
+
+import contextlib
+import os
+import pathlib
+import shutil
+import tomllib
+
+from checks import equal
+from checks import true
+from containers import Machine
+from containers import Network
+from deployed import PATIENCE
+from deployed import WORK
+from deployed import expect_objects
+from deployed import expect_previews
+from deployed import run_in_order
+from deployed import store_objects
+from deployed import wait
+from process import exit_with
+
+from s3 import Client
+
+DATA = "/var/lib/holdall/data"
+JOURNAL = "journalctl --unit holdall --no-pager"
+
+
+class Service:
+    """The checks, in their order."""
+
+    def __init__(self, machine: Machine):
+        self.machine = machine
+
+    def run(self, commands: str) -> str:
+        return self.machine.run(commands, PATIENCE).strip()
+
+    def show(self, name: str) -> str:
+        return self.run(f"systemctl show holdall --value --property {name}")
+
+    def connect(self, port: int = 80) -> Client:
+        keys = tomllib.loads(self.run(f"grep _key {DATA}/credentials.toml"))
+        return Client(port, keys["access_key"], keys["secret_key"], timeout=120, host=self.machine.address)
+
+    def install(self) -> None:
+        """The package installs and starts, and keeps its secret out of the journal."""
+        self.run("apt-get install -y ./holdall.deb; systemctl enable --now holdall")
+        self.run(f"holdall status --credentials {DATA}/credentials.toml")
+        equal(self.run(f"stat --format %U /proc/{self.show('MainPID')}"), "holdall", "the user of the server")
+        true(self.connect().secret_key not in self.run(JOURNAL), "the journal has the secret key")
+
+    def configure(self) -> None:
+        """The service can use port 80, and a reload keeps its process."""
+        self.run("sed -i s/127.0.0.1:9000/0.0.0.0:80/ /etc/holdall/holdall.toml\n"
+                 "echo HOLDALL_CONSOLE_ADDRESS=0.0.0.0:9102 >/etc/holdall/secrets.env; systemctl restart holdall")
+        process = self.show("MainPID")
+        self.run("systemctl reload holdall")
+        store_objects(self.connect())
+        equal(self.show("MainPID"), process, "the process")
+
+    def previews(self) -> None:
+        """Previews work with the restrictions of the unit."""
+        expect_previews(self.connect(), self.connect(9102))
+
+    def crashes(self) -> None:
+        """The server returns after a kill and after a boot."""
+        self.run("systemctl kill --signal KILL holdall")
+        expect_objects(self.connect())
+        equal(self.show("NRestarts"), "1", "the restarts")
+        self.machine.kill()
+        self.machine.boot()
+        expect_objects(self.connect())
+
+    def upgrade(self) -> None:
+        """An upgrade restarts the server, and keeps its settings."""
+        process = self.show("MainPID")
+        self.run("dpkg --install holdall.deb")
+        true(self.show("MainPID") not in (process, "0"), "there is no new process")
+        expect_objects(self.connect())
+
+    def unmounted(self) -> None:
+        """An unmounted disk is refused until it is back."""
+        self.run(f"systemctl stop holdall; mv {DATA} /srv/away; install -d -o holdall {DATA}; ! systemctl start holdall")
+        wait("the refusal", lambda: "held a deployment until now" in self.run(JOURNAL))
+        self.run(f"mv --no-target-directory /srv/away {DATA}")
+        expect_objects(self.connect())
+
+    def purge(self) -> None:
+        """A purge stops the server, and keeps the data."""
+        self.run("apt-get purge -y holdall")
+        equal(self.show("ActiveState"), "inactive", "the state of the unit")
+        self.run(f"test -s {DATA}/holdall-volume.json; test -s /etc/holdall/secrets.env; test ! -e /usr/bin/holdall")
+
+
+def main() -> int:
+    [package] = pathlib.Path(os.environ["HOLDALL_PACKAGES"]).glob("*_amd64.deb")
+    with contextlib.ExitStack() as ends:
+        network = ends.enter_context(contextlib.closing(Network("10.0.0.2")))
+        machine = Machine(network, WORK, os.environ["MACHINE_ROOT"], "server", "10.0.0.11")
+        ends.callback(machine.remove)
+        shutil.copy(package, machine.root / "root/holdall.deb")
+        machine.boot()
+        service = Service(machine)
+        steps = [service.install, service.configure, service.previews, service.crashes, service.upgrade, service.unmounted, service.purge]
+        return run_in_order("service", steps, lambda: service.run(f"{JOURNAL} --lines 30"))
+
+
+if __name__ == "__main__":
+    exit_with(main)
