@@ -6,10 +6,11 @@ cd "$(dirname "$0")"
 . ./variables.sh
 set -a
 . secrets/passwords.env
+PUBLIC_URL_SETTING=${SITE:+"public_url = \"https://$SITE\""}
 set +a
 
 # Only these names are replaced in the templates.
-names=$(printf '${%s} ' NAME SELF PEER1 PEER2 INTERFACE $(grep -ho '^[A-Z0-9_]*' machines.env secrets/passwords.env))
+names=$(printf '${%s} ' NAME SELF PEER1 PEER2 INTERFACE PUBLIC_URL_SETTING $(grep -ho '^[A-Z0-9_]*' machines.env secrets/passwords.env))
 
 put() { # put PATH GROUP MODE: standard input becomes a file that only root can change
     install -D --owner root --group "$2" --mode "$3" /dev/stdin "$1"

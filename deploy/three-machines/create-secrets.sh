@@ -26,8 +26,8 @@ certificate() { # certificate FILE NAME NAMES: a key and a self-signed certifica
 }
 # For etcd, Patroni and PostgreSQL. etcd accepts only clients that have this key.
 certificate cluster cluster "IP:$M1,IP:$M2,IP:$M3"
-# For the clients of S3, until you replace it.
-certificate s3 "$DOMAIN" "DNS:$DOMAIN,DNS:*.$DOMAIN,IP:$SHARED"
+# For the clients, until you replace it.
+certificate s3 "$DOMAIN" "DNS:$DOMAIN,DNS:*.$DOMAIN,IP:$SHARED${SITE:+,DNS:$SITE}"
 
 ceph-authtool --create-keyring "$work/ceph.client.admin.keyring" --gen-key --name client.admin \
     --cap mon 'allow *' --cap osd 'allow *' --cap mgr 'allow *' >/dev/null
