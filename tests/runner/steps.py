@@ -1,5 +1,4 @@
-"""The steps of `make check` (the group `check`) and `make test` (`test`), those that `make test-all` adds (`extra`), and those
-of `make test-deploy` (`deploy`).
+"""The steps of `make check` (the group `check`) and `make test` (`test`), and those that `make test-all` adds (`extra`).
 
 Commands run in the root of the repository. HOLDALL_BIN is the server, and TEST_LOGS a folder for files of the run. A step
 that is earlier in the list starts earlier, so the long ones come first.
@@ -84,7 +83,7 @@ def with_three(name: str, command: str) -> Step:
 
 def deployed(name: str, after: tuple[str, ...] = ()) -> Step:
     """Returns a step of conformance/containers. On a new machine it first installs Debian, and may build the earlier release."""
-    return Step(f"deploy-{name}", f"conformance/containers/check.sh {name}", ("deploy",), load=1.5, needs=("server",), after=after,
+    return Step(f"deploy-{name}", f"conformance/containers/check.sh {name}", (*EXTRA, "deploy"), load=1.5, needs=("server",), after=after,
                 limit=2 * BUILD_LIMIT)
 
 
