@@ -38,7 +38,7 @@ pub(super) struct DirectoryJob {
 }
 
 impl DirectoryJob {
-    /// Returns the job, if there is a directory.
+    /// Returns the job, if there is a directory or `openid.absence_limit`.
     pub(super) fn new(service: &Arc<Service>) -> Option<Self> {
         let interval = service.iam().directory_interval()?;
         Some(Self { service: Arc::clone(service), interval, pass: DirectoryPass::default() })

@@ -1,5 +1,7 @@
 //! Settings of OpenID Connect providers whose people get policies by name, without a role.
 
+use std::time::Duration;
+
 use zeroize::Zeroizing;
 
 use super::Setting;
@@ -19,8 +21,11 @@ const URL: Setting = Setting {
 /// Key of the secret that belongs to `console.client_id`.
 pub(super) const CONSOLE_SECRET: &str = "console.client_secret";
 
+/// Key of the one setting that applies to all providers.
+pub(super) const ABSENCE_LIMIT: &str = "openid.absence_limit";
+
 /// The settings.
-pub(super) const OPENID: [Setting; 10] = [
+pub(super) const OPENID: [Setting; 11] = [
     Setting {
         key: CONSOLE_SECRET,
         variable: "HOLDALL_CONSOLE_CLIENT_SECRET",
@@ -91,7 +96,19 @@ pub(super) const OPENID: [Setting; 10] = [
         meaning: "Name of the provider on the button of the console",
         ..TEXT
     },
+    Setting {
+        key: ABSENCE_LIMIT,
+        variable: "HOLDALL_OPENID_ABSENCE_LIMIT",
+        meaning: "Time without a sign-in after which the keys, links and shares of a person of any provider stop working, until the next sign-in",
+        allowed: "a duration from 1s to 365d",
+        apply: |_, given| absence_limit(given).map(drop),
+        ..PLAIN
+    },
 ];
+
+pub(super) fn absence_limit(given: &Given) -> Option<Duration> {
+    given.duration(1..=365 * 24 * 60 * 60)
+}
 
 /// Source of the policies of a provider's people.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -123,7 +140,10 @@ fn is_url(text: &str) -> bool {
 /// Returns the settings of a provider; `None` if none of them is set. `given` returns the value of a key. The error says
 /// what is wrong.
 pub(super) fn read(given: &dyn Fn(&str) -> Option<Given>) -> Result<Option<OpenIdSettings>, &'static str> {
-    if OPENID.iter().all(|setting| setting.key == CONSOLE_SECRET || given(setting.key).is_none()) {
+    if OPENID
+        .iter()
+        .all(|setting| [CONSOLE_SECRET, ABSENCE_LIMIT].contains(&setting.key) || given(setting.key).is_none())
+    {
         return Ok(None);
     }
     let text = |key| given(key)?.text().filter(|text| !text.is_empty()).map(str::to_owned);

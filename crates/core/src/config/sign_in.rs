@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::time::Duration;
 
 use zeroize::Zeroizing;
 
@@ -63,6 +64,7 @@ pub struct SignInSettings {
     pub providers: Vec<OpenIdSettings>,
     /// The provider of `console.issuer`, if its client has a secret. A role gives its people their policies.
     pub console: Option<OpenIdSettings>,
+    pub absence_limit: Option<Duration>,
 }
 
 /// Shows nothing, because the settings contain secrets.
@@ -156,7 +158,8 @@ pub(super) fn read(loaded: &mut Loaded, variables: &[(String, String)]) -> Vec<S
             .warnings
             .push(format!("the identity provider {} does not use TLS; {risk}", provider.config_url));
     }
-    loaded.config.sign_in = SignInSettings { ldap, providers, console };
+    let absence_limit = loaded.given(openid::ABSENCE_LIMIT).as_ref().and_then(openid::absence_limit);
+    loaded.config.sign_in = SignInSettings { ldap, providers, console, absence_limit };
     problems
 }
 

@@ -36,7 +36,7 @@ const FOR_LOCAL_IDENTITIES: [&str; 5] =
     ["admin:CreateUser", "admin:DeleteUser", "admin:EnableUser", "admin:AddUserToGroup", "admin:EnableGroup"];
 
 /// Parts of the ARNs of users and groups that stand for those of a directory or provider.
-const EXTERNAL_PATHS: [&str; 3] = [":user/ldap/", ":user/openid/", ":group/ldap/"];
+const EXTERNAL_PATHS: [&str; 4] = [":user/ldap/", ":user/openid/", ":group/ldap/", ":group/openid/"];
 
 /// An authenticated call of IAM or STS.
 pub struct IamContext<'a> {

@@ -1,10 +1,10 @@
-//! The one answer to "in which groups is this user": those of IAM, and those that stand for groups of the directory.
+//! The one answer to "in which groups is this user": those of IAM, and those that stand for groups of a directory or provider.
 
 use serde_json::Value;
 
 use super::Error;
 use super::IamService;
-use super::external::mapping::dn_in;
+use super::external::mapping::key_in;
 use super::load_caller::PolicySet;
 use crate::base::AccountId;
 use crate::base::Caller;
@@ -37,7 +37,7 @@ impl IamService {
         for name in &user.groups {
             groups.extend(self.entity::<Group>(account, name).await?);
         }
-        let mut mapped = self.directory_groups(&user.id).await?;
+        let mut mapped = self.external_groups(&user.id).await?;
         mapped.retain(|group| groups.iter().all(|known| known.id != group.id));
         groups.extend(mapped);
         Ok(groups)
@@ -46,8 +46,13 @@ impl IamService {
     /// Returns the enabled groups of a caller.
     pub(crate) async fn groups_of(&self, caller: &Caller) -> Result<Vec<Group>, Error> {
         let Principal::User { name, .. } = &caller.principal else { return Ok(Vec::new()) };
-        let Some(user) = self.entity::<User>(caller.account, name).await? else { return Ok(Vec::new()) };
-        let mut groups = self.memberships(caller.account, &user).await?;
+        self.enabled_groups(caller.account, name).await
+    }
+
+    /// Returns the enabled groups of the user with this name.
+    pub(super) async fn enabled_groups(&self, account: AccountId, name: &str) -> Result<Vec<Group>, Error> {
+        let Some(user) = self.entity::<User>(account, name).await? else { return Ok(Vec::new()) };
+        let mut groups = self.memberships(account, &user).await?;
         groups.retain(|group| !group.is_disabled);
         Ok(groups)
     }
@@ -66,7 +71,7 @@ impl IamService {
             texts.extend(self.managed_policy(account, arn).await?.map(|text| (arn.clone(), text)));
         }
         for (name, text) in texts {
-            policies.inline.extend(denials(&text, dn_in(&group.path).is_some())?.map(|text| (name, text)));
+            policies.inline.extend(denials(&text, key_in(&group.path).is_some())?.map(|text| (name, text)));
         }
         Ok(policies)
     }

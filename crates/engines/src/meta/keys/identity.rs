@@ -92,6 +92,15 @@ fn key(kind: Kind, account: Option<AccountId>, names: &[&str]) -> RowKey {
     RowKey::from_parts(ColumnFamily::Identity, bytes)
 }
 
+/// Returns the prefix of the users whose names begin with a text.
+pub fn users_beginning(account: AccountId, text: &str) -> RowKey {
+    let all = key(Kind::User, Some(account), &[]);
+    RowKey::from_parts(
+        ColumnFamily::Identity,
+        [&all.bytes[..], text.to_ascii_lowercase().as_bytes()].concat(),
+    )
+}
+
 /// Returns the key of an account.
 pub fn account(id: AccountId) -> RowKey {
     key(Kind::Account, Some(id), &[])

@@ -113,7 +113,7 @@ async fn authenticate(
     let (facts, person) = verified.await?.ok_or_else(wrong)?;
     let id = person_id(&person);
     let user = service.user_of(&id).await?;
-    let has_policies = service.has_access_by_groups(&facts.claims).await?
+    let has_policies = service.has_access_by_groups(&service.groups_in(&facts.claims).await?).await?
         || user
             .as_ref()
             .is_some_and(|user| user.policies != EntityPolicies::default() || !user.groups.is_empty());
@@ -253,10 +253,14 @@ impl IamService {
         answer
     }
 
-    /// Returns the time between two comparisons with the directory, if there is one.
+    /// Returns the time between two comparisons with the directory, or checks of `openid.absence_limit`.
     #[doc(hidden)]
     pub fn directory_interval(&self) -> Option<Duration> {
-        self.sources.directory.as_ref().map(|directory| directory.settings.check_interval)
+        self.sources
+            .directory
+            .as_ref()
+            .map(|directory| directory.settings.check_interval)
+            .or(self.absence_interval())
     }
 
     /// Compares the next people with the directory. Returns `true` at the end of the pass.
@@ -265,6 +269,9 @@ impl IamService {
     /// The reason why some people could not be compared. They keep what they have.
     #[doc(hidden)]
     pub async fn check_directory(&self, pass: &mut DirectoryPass) -> Result<bool, String> {
+        if pass.after.is_none() || pass.outage.is_some() {
+            self.suspend_absent().await.map_err(|error| error.to_string())?;
+        }
         let Some(directory) = &self.sources.directory else { return Ok(true) };
         pass.has_ended = false;
         let prefix = identity_keys::external_user(SourceKind::Directory.mark());

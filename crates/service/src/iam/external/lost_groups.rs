@@ -15,7 +15,7 @@ use crate::store::records::EntityPolicies;
 use crate::store::records::Group;
 use crate::store::records::Tags;
 
-/// Claim with the distinguished name of a group whose policies only deny something to the person.
+/// Claim with the name of a group whose policies only deny something to the person.
 pub(super) const DENYING_KEY: &str = "holdall:DenyingGroup";
 
 /// Returns the names of all groups in the claims of a person.

@@ -19,6 +19,7 @@ use super::directory::is_login;
 use super::directory::person_id;
 use super::directory::settled_facts;
 use super::lost_groups::DENYING_KEY;
+use super::provider_groups;
 use super::rights::values;
 use super::user::SourceKind;
 use super::user::name_part;
@@ -50,7 +51,7 @@ const PATH: &str = "/ldap/";
 /// Characters of a distinguished name that are percent-encoded in a path.
 const ENCODED: &AsciiSet = &CONTROLS.add(b' ').add(b'%').add(b'/');
 
-/// Groups that stand for groups of the directory, by the [key](Dn::key) of the distinguished name.
+/// Groups that stand for groups of the directory or a provider, by [`key_in`].
 pub(super) type MappedGroups = HashMap<String, Vec<Group>>;
 
 /// A user or group that stands for an entry of the directory.
@@ -80,8 +81,13 @@ impl MappedEntry {
 }
 
 /// Returns the distinguished name in the path of a group that stands for one of the directory.
-pub(in crate::iam) fn dn_in(path: &str) -> Option<Dn> {
+pub(super) fn dn_in(path: &str) -> Option<Dn> {
     Dn::parse(&percent_decode_str(path.strip_prefix(PATH)?.strip_suffix('/')?).decode_utf8().ok()?)
+}
+
+/// Returns the key of the group of the directory or provider that a group with this path stands for.
+pub(in crate::iam) fn key_in(path: &str) -> Option<String> {
+    dn_in(path).map(|dn| dn.key()).or_else(|| provider_groups::key_in(path))
 }
 
 impl IamService {
@@ -94,8 +100,8 @@ impl IamService {
         }
         let mut groups = MappedGroups::new();
         let add = |_: &_, group: Group| {
-            if let Some(dn) = dn_in(&group.path) {
-                groups.entry(dn.key()).or_default().push(group);
+            if let Some(key) = key_in(&group.path) {
+                groups.entry(key).or_default().push(group);
             }
         };
         let (read, rows) =
@@ -117,8 +123,8 @@ impl IamService {
     }
 
     /// Returns whether one of these groups gives a policy or a team folder. Any user can share, so a share admits nobody.
-    pub(super) async fn has_access_by_groups(&self, claims: &Tags) -> Result<bool, Error> {
-        for group in self.groups_in(claims).await?.iter().filter(|group| !group.is_disabled) {
+    pub(super) async fn has_access_by_groups(&self, groups: &[Group]) -> Result<bool, Error> {
+        for group in groups.iter().filter(|group| !group.is_disabled) {
             let has_policies = group.policies != EntityPolicies::default();
             if has_policies || self.is_team_member(AccountId::MAIN, &group.id).await? {
                 return Ok(true);

@@ -12,17 +12,21 @@
 //!
 //! `api`, `console` and `server` call this module.
 
+mod absence;
 pub mod directory;
+mod login_name;
 mod lost_groups;
 pub mod mapping;
 pub mod openid;
 mod outage;
 mod provider;
+mod provider_groups;
 mod rights;
 mod user;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
@@ -51,9 +55,11 @@ const CONNECTIONS_MAX: usize = 16;
 pub struct IdentitySources {
     directory: Option<LdapDirectory>,
     connections: Semaphore,
-    /// The groups that stand for groups of the directory, and the rows that they were read from.
+    /// The groups that stand for groups of the directory or a provider, and the rows that they were read from.
     groups: Mutex<Option<(Dependencies, Arc<MappedGroups>)>>,
     providers: Vec<OpenIdProvider>,
+    /// Time without a sign-in after which a person of a provider is suspended.
+    absence_limit: Option<Duration>,
     /// The provider of `console.issuer`, if its client has a secret.
     console: Option<OpenIdProvider>,
     /// Documents of the policies that a provider can name although the account does not have them.
@@ -67,6 +73,7 @@ impl Default for IdentitySources {
             connections: Semaphore::new(CONNECTIONS_MAX),
             groups: Mutex::default(),
             providers: Vec::new(),
+            absence_limit: None,
             console: None,
             built_in: BTreeMap::new(),
         }
@@ -80,6 +87,7 @@ impl IdentitySources {
         Ok(Self {
             directory: settings.ldap.map(LdapDirectory::new).transpose()?,
             providers: settings.providers.into_iter().map(provider).collect(),
+            absence_limit: settings.absence_limit,
             console: settings.console.map(provider),
             built_in,
             ..Self::default()

@@ -16,6 +16,7 @@ use sha2::Sha256;
 use super::IdentitySources;
 use super::provider::OpenIdProvider;
 use super::provider::unreachable;
+use super::provider_groups;
 use super::rights::FIXED_KEY;
 use super::rights::POLICY_KEY;
 use super::user::NewSession;
@@ -40,6 +41,8 @@ use crate::iam::web_identity::JWT;
 use crate::iam::web_identity::token_error;
 use crate::s3::error_code::ErrorCode;
 use crate::store::records::EntityPolicies;
+use crate::store::records::ExternalUser;
+use crate::store::records::Tags;
 
 /// Claims that differ in each token. The row of a person does not have them, so that a sign-in need not write it.
 const PASSING_CLAIMS: [&str; 13] = [
@@ -229,32 +232,38 @@ async fn start_session(
     let name = text("preferred_username").or(text("email")).unwrap_or(&claims.subject);
     let id = serde_json::json!([text("iss"), provider.settings.client_id, claims.subject]);
     let person = PersonId::new(SourceKind::Provider, &id.to_string());
-    let (policies, refusal) = policies_for(service, provider, claims).await?;
     let mut keys = claims.condition_keys(JWT);
     let is_passing = |key: &str| key.split_once(':').is_some_and(|(_, name)| PASSING_CLAIMS.contains(&name));
-    let lasting = keys.iter().filter(|(key, _)| !is_passing(key)).cloned().collect();
+    let mut lasting: Tags = keys.iter().filter(|(key, _)| !is_passing(key)).cloned().collect();
+    let before = service.record::<ExternalUser>(&person.key()).await?;
+    if let Some(before) = before.as_ref().filter(|_| !claims.all.contains_key(provider_groups::CLAIM)) {
+        lasting.extend(provider_groups::denying(&before.claims));
+    }
+    let (policies, refusal) = policies_for(service, provider, claims, &lasting).await?;
     let display_name = text("name").unwrap_or_default().to_owned();
     let facts =
         PersonFacts { source: provider.source(), display_name, claims: lasting, policies, is_gone: false };
     if let Some(message) = refusal {
         // The access keys of a person who has lost all policies must lose them too.
         if service.user_of(&person).await?.is_some() {
-            service.record_person(&person, name, &facts).await?;
+            service.record_sign_in((&person, name), &facts, before.as_ref(), false).await?;
         }
         return Err(refuse(context, name, message));
     }
-    let user = service.record_person(&person, name, &facts).await?;
+    let user = service.record_sign_in((&person, name), &facts, before.as_ref(), true).await?;
     keys.push((FIXED_KEY.to_owned(), String::new()));
     keys.extend(facts.policies.into_iter().map(|policy| (POLICY_KEY.to_owned(), policy)));
     let new = NewSession { action: "sts:AssumeRoleWithWebIdentity", request, default_length, claims: keys };
     service.start_external_session(context, &user, Some(new)).await
 }
 
-/// Returns the names in a token that are names of policies, and the reason if the person gets no policy at all.
+/// Returns the names in a token that are names of policies, and the reason if the person gets neither a policy nor a team
+/// folder. `keys` are the claims as condition keys.
 async fn policies_for(
     service: &IamService,
     provider: &OpenIdProvider,
     claims: &Claims,
+    keys: &Tags,
 ) -> Result<(Vec<String>, Option<String>), Error> {
     if let Some(refusal) = web_identity::refusal_of_omitted(claims) {
         return Ok((Vec::new(), Some(refusal)));
@@ -283,7 +292,9 @@ async fn policies_for(
             policies.push((*name).to_owned());
         }
     }
-    let refusal = policies.is_empty().then(|| match names.is_empty() {
+    let is_refused = policies.is_empty()
+        && !service.has_access_by_groups(&service.provider_groups(&provider.source(), keys).await?).await?;
+    let refusal = is_refused.then(|| match names.is_empty() {
         true => format!("The token has no claim {claim} with the names of policies."),
         false => {
             let shown =

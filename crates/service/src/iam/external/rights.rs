@@ -85,14 +85,17 @@ impl IamService {
         Ok(super::is_external(user_id) && Box::pin(self.active_row(user_id)).await?.is_none())
     }
 
-    /// Returns the groups that stand for the groups of the directory in which the person of a user is.
-    pub(in crate::iam) async fn directory_groups(&self, user_id: &str) -> Result<Vec<Group>, Error> {
+    /// Returns the groups that stand for the groups of the directory or provider in which the person of a user is.
+    pub(in crate::iam) async fn external_groups(&self, user_id: &str) -> Result<Vec<Group>, Error> {
         if !super::is_external(user_id) {
             return Ok(Vec::new());
         }
         match Box::pin(self.active_row(user_id)).await? {
             Some((SourceKind::Directory, row)) => Box::pin(self.groups_in(&row.claims)).await,
-            _ => Ok(Vec::new()),
+            Some((SourceKind::Provider, row)) => {
+                Box::pin(self.provider_groups(&row.source, &row.claims)).await
+            }
+            None => Ok(Vec::new()),
         }
     }
 
