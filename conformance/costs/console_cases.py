@@ -29,7 +29,7 @@ ADMIN = """
     ListVolumes AddVolume GetVolume RemoveVolume DrainVolume UndrainVolume ReplaceVolume SetVolumeLabels
     ListJobs GetJob StartJob PauseJob ResumeJob SetJobRate
     ListBuckets GetBucket SetQuota GetCompression SetCompression PreviewLifecycle GetUsage GetBucketUsage
-    ListAccounts CreateAccount GetAccount RenameAccount DeleteAccount ListUsers CreateUser DeleteUser
+    ListAccounts CreateAccount GetAccount RenameAccount DeleteAccount ListUsers CreateUser DeleteUser HandOverFiles
     ListKeys CreateKey SetKeyState DeleteKey ApplySetup ListIdentities ImportIdentity Migrate
     ListEventTargets PutEventTarget DeleteEventTarget TestEventTarget ListRefusedEvents RetryRefusedEvents DropRefusedEvents
     ListReplicationTargets AddReplicationTarget RemoveReplicationTarget CheckReplicationTarget BeginReplicationPass
@@ -101,6 +101,9 @@ def console_calls() -> Cases:
         "POST share-links-open": lambda s: {"token": s.locked_link["token"], "password": LINK_PASSWORD},
         "POST share-links-download": lambda s: {"token": s.download_link["token"], "key": SHARED.ljust(KIB, "*")},
         "GET files/places": lambda _: None,
+        "GET files/offers": lambda _: None,
+        "PUT files/offers": lambda _: {"asks_first": False},
+        "DELETE files/blocked": lambda _: {"id": "i" * 60_000},
         "GET files/tasks": lambda _: None,
         "POST files/list": lambda s: {"bucket": s.home, "folder": "", "limit": 5000},
         "POST files/search": lambda _: {"text": "é " * 100},
@@ -127,6 +130,8 @@ def console_calls() -> Cases:
         **dict.fromkeys(("POST files/versions", "POST files/restore-version", "DELETE files/shares", "DELETE files/tasks", "DELETE files/teams"),
                         lambda s: {"bucket": s.home, "key": "k" * KIB, "id": "i" * 60_000}),
         "PUT files/shares": lambda s: {"bucket": s.home, "key": SHARED, "name": "n" * 60_000, "access": "change"},
+        "POST files/offers": lambda _: {"id": "i" * 60_000},
+        "PUT files/blocked": lambda _: {"name": "n" * 60_000},
         "GET files/teams": lambda _: None,
         "PUT files/teams": lambda _: {"name": "n" * 60_000, "quota": None},
         **dict.fromkeys(("POST reset-password", "POST confirm-email", "PUT account/second-factor"), lambda _: {"token": "t" * 60_000}),

@@ -22,6 +22,7 @@ from people import allow
 from people import check
 from people import keys_of
 from people import policy
+from people import publish
 from people import refusal
 from people import start_minio
 from people import until
@@ -105,8 +106,12 @@ def homes(company: Company) -> None:
     site.restart(company.settings)
     equal(session["display_name"], "Hana Ito")
     site.client("s3", keys_of(session)).put_object(Bucket=session["home"], Key="file", Body=b"mine")
+    company.member("ines")
+    works = publish(site, session, site.console("sign-in", {"user": "ines", "password": PASSWORD}))
+    equal(works(), (True, True), "a share and a link")
     company.directory.set_disabled(person, True)
     company.await_access([keys_of(session)], "hana", [False])
+    equal(works(), (False, False), "the share and the link of a person who has left")
 
 
 @check("wrong names and passwords get one answer, and guesses are limited")

@@ -25,6 +25,7 @@ from Crypto.Signature import DSS
 from Crypto.Signature import eddsa
 from Crypto.Signature import pkcs1_15
 from Crypto.Signature import pss
+from people import ROOT
 from people import Holdall
 from people import Keys
 from people import Refused
@@ -33,8 +34,10 @@ from people import allow
 from people import check
 from people import keys_of
 from people import policy
+from people import publish
 from people import refusal
 from people import start_minio
+from people import until
 
 PREFIX = "MINIO_IDENTITY_OPENID_"
 SECRET = "a secret with + and : and 32 characters"
@@ -306,6 +309,55 @@ def homes(company: Company) -> None:
     session = sign_in()
     site.client("s3", keys_of(session)).put_object(Bucket=session["home"], Key="file", Body=b"mine")
     equal(sign_in()["home"], session["home"], "the home at the next sign-in")
+
+
+def enter(company: Company, name: str, client: str = "files", **claims: Any) -> Any:
+    """Signs a person in to the console."""
+    answer = company.provider.answer(**{"sub": name, "preferred_username": name, "aud": client, **claims})
+    return company.site.console("provider-code", {"client_id": client, **answer})
+
+
+@check("the claim groups gives team folders at the first sign-in, and a token without it keeps their Deny")
+def teams(company: Company) -> None:
+    site, iam = company.site, company.site.client("iam")
+    site.restart(company.settings)
+    iam.create_group(GroupName="design", Path="/openid/files/Design%20team/")
+    team = site.console("files/teams", {"name": "Design"}, ROOT, "PUT")["bucket"]
+    site.console("files/shares", {"bucket": team, "key": "", "name": "design", "is_group": True, "access": "change"}, ROOT, "PUT")
+
+    def teams_of(keys: Keys) -> list[str]:
+        return [one["name"] for one in site.console("files/places", None, keys, "GET")["teams"]]
+
+    true("AccessDenied" in refusal(enter, company, "ida", groups=["design"]), "another group")
+    key = site.new_key(keys_of(enter(company, "ida", groups=["Design team"])))
+    site.client("s3", key).put_object(Bucket=team, Key="file", Body=b"ours")
+    equal(teams_of(key), ["Design"])
+    equal(teams_of(keys_of(enter(company, "ida", "basic", groups=["Design team"]))), [], "the group of another client")
+    member = {"bucket": team, "key": "", "name": "ida", "access": "read"}
+    true("NoSuchEntity" in refusal(site.console, "files/shares", member, ROOT, "PUT"), "the login name of two people")
+    iam.put_group_policy(GroupName="design", PolicyName="own", PolicyDocument=policy(allow("red", "Deny")))
+    for _ in range(2):
+        enter(company, "ida", policy="red,blue")
+        equal((teams_of(key), site.writable(key, "red", "blue")), ([], ["blue"]), "without the claim")
+    enter(company, "ida", policy="red", groups=[])
+    equal(site.writable(key, "red"), ["red"], "after leaving the group")
+
+
+@check("with openid.absence_limit, keys, links and shares stop until the next sign-in")
+def absence(company: Company) -> None:
+    site, settings = company.site, {**company.settings, "HOLDALL_CONSOLE_EXTERNAL_HOMES": "true"}
+    site.restart({**settings, "HOLDALL_OPENID_ABSENCE_LIMIT": "30d"})
+    owner, reader = enter(company, "jo", policy="red"), enter(company, "kim", policy="red")
+    works, key = publish(site, owner, reader), site.new_key(keys_of(owner))
+    equal((works(), site.writable(key, "red")), ((True, True), ["red"]))
+    site.restart({**settings, "HOLDALL_OPENID_ABSENCE_LIMIT": "1s"})
+    until(lambda: not site.writable(key, "red"), "the suspension")
+    site.restart({**settings, "HOLDALL_OPENID_ABSENCE_LIMIT": "30d"})
+    reader.update(enter(company, "kim", policy="red"))
+    refusal(enter, company, "jo")
+    equal(works(), (False, False), "after a refused sign-in")
+    enter(company, "jo", policy="red")
+    equal((works(), site.writable(key, "red"), site.writable(keys_of(owner), "red")), ((True, True), ["red"], []))
 
 
 if __name__ == "__main__":

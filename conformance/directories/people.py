@@ -156,9 +156,9 @@ class Holdall(Site):
         status, _, answer = http(method, url, body or None, dict(request.headers))
         return status, json.loads(answer)
 
-    def console(self, call: str, document: object = None, keys: Keys | None = None) -> Any:
+    def console(self, call: str, document: object = None, keys: Keys | None = None, method: str = "POST") -> Any:
         """Sends a call of the console."""
-        status, answer = self.signed("POST", f"http://{self.console_address}/-/api/{call}", keys, json.dumps(document).encode())
+        status, answer = self.signed(method, f"http://{self.console_address}/-/api/{call}", keys, json.dumps(document).encode())
         if status != 200:
             raise Refused(f"{status} {answer['code']}: {answer['message']}")
         return answer
@@ -176,6 +176,25 @@ class Holdall(Site):
 def keys_of(session: dict[str, str]) -> Keys:
     """Returns the credentials of a session of the console."""
     return session["access_key"], session["secret_key"], session["session_token"]
+
+
+def publish(site: Holdall, owner: dict[str, str], reader: dict[str, str]) -> Callable[[], tuple[bool, bool]]:
+    """Shares a new file with the login name of a reader, and by a link. Returns a function that tells whether each of them works."""
+    file = {"bucket": owner["home"], "key": "published", "access": "read"}
+    site.client("s3", keys_of(owner)).put_object(Bucket=owner["home"], Key="published", Body=b"{}")
+    site.console("files/shares", {**file, "name": reader["name"]}, keys_of(owner), "PUT")
+    visitor = site.console("share-links-open", {"token": site.console("share-links", file, keys_of(owner))["token"]})["credentials"]
+
+    def reads(keys: Keys) -> bool:
+        try:
+            site.client("s3", keys).head_object(Bucket=owner["home"], Key="published")
+        except ClientError as error:
+            if error.response["ResponseMetadata"]["HTTPStatusCode"] >= 500:
+                raise
+            return False
+        return True
+
+    return lambda: (reads(keys_of(reader)), reads((visitor["id"], visitor["secret"], visitor["token"])))
 
 
 def start_minio(variables: dict[str, str]) -> Site:

@@ -5,6 +5,7 @@ import os
 import signal
 
 import dav
+import dav_grants
 import dav_rules
 import dav_sync
 from checks import equal
@@ -24,6 +25,12 @@ import server as holdall
 from server import Server
 
 CHECKS.clear()  # Those of the imported parts.
+
+
+@check("shares wait for consent, and homes are handed over")
+def grants(site: Site) -> None:
+    for part in (dav_grants.consent, dav_grants.offers_end, dav_grants.blocking, dav_grants.handover, dav_grants.heirs):
+        part(site)
 
 
 @check("litmus passes whole")

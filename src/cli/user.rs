@@ -9,6 +9,7 @@ use super::remote::RemoteArgs;
 use super::terminal::Lines;
 use super::terminal::say;
 use holdall_core::auth::sign::encoded;
+use holdall_front::api::admin::identity::wire::HandedOverHomes;
 use holdall_front::api::admin::identity::wire::NewUser;
 use holdall_front::api::admin::identity::wire::User;
 use holdall_front::api::admin::identity::wire::Users;
@@ -59,6 +60,21 @@ Examples:
         /// Name of the user
         name: String,
     },
+    /// Give the files of a user to another user, with their versions and shares
+    #[command(after_help = "\
+The new owner finds the home among the team folders. The former owner gets an empty home, and its
+links into the old one stop working. Run this before you delete the user. After an interruption,
+repeat the command.
+
+Examples:
+  holdall user hand-over alice --to bob")]
+    HandOver {
+        /// Name of the user who owns the files
+        name: String,
+        /// Name of the new owner
+        #[arg(long, value_name = "USER")]
+        to: String,
+    },
     /// Delete a user
     #[command(after_help = "Examples:\n  holdall user delete backup\n  holdall user delete backup --force")]
     Delete {
@@ -96,6 +112,15 @@ pub(super) fn run(args: &UserArgs) -> anyhow::Result<()> {
             )?;
             say!("Revoked all credentials, links, shares and invitations of the user {name}.");
             Ok(())
+        }
+        Command::HandOver { name, to } => {
+            let target = format!("/admin/v1/users/{}/handover?{account}&to={}", encoded(name), encoded(to));
+            let homes: HandedOverHomes = remote.change("POST", &target, None::<&()>)?;
+            let text = match homes.buckets.is_empty() {
+                true => format!("The user {name} has no files to hand over."),
+                false => format!("The user {to} now owns {}.", list(&homes.buckets)),
+            };
+            args.remote.print(&homes, text)
         }
         Command::Delete { name, force } => {
             remote

@@ -9,7 +9,9 @@ use crate::harness::raw::Reply;
 use crate::people::LIST_ALL;
 use crate::world::Played;
 use crate::world::World;
+use crate::world::call;
 use crate::world::ensure;
+use crate::world::json_of;
 
 /// The bucket of the chores.
 pub const BUCKET: &str = "chores";
@@ -66,11 +68,25 @@ impl World<'_> {
                 self.iam(verb, &(target.replace("TRUST", &encoded(TRUST)) + &String::from_iter(others)))?
                     .text()
             }
+            "giver" | "taker" | "third" => self.person_chore(api, verb, target, &body.concat())?.text(),
             _ => self
                 .command(0, verb, target, &serde_json::from_str(&body.concat()).unwrap_or_default())?
                 .to_string(),
         };
         ensure(text.contains(expected), || format!("the reply is {text}"))
+    }
+
+    /// Sends a call of the file layer with the key of a user. `OFFER` stands for the id of the first offer to this user.
+    fn person_chore(&self, user: &str, method: &str, name: &str, body: &str) -> Result<Reply, String> {
+        let mut document: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
+        if document["id"] == "OFFER" {
+            document["id"] =
+                json_of(&self.person_chore(user, "GET", "offers", "")?)["offers"][0]["id"].take();
+        }
+        let (console, path) =
+            (self.sites[0].running().console_address.unwrap(), format!("/-/api/files/{name}"));
+        let (key, secret) = (format!("{}KEY", user.to_uppercase()), format!("secret-of-the-{user}"));
+        self.send(|root| call(&root.at(console).with_keys(&key, &secret), method, &path, &document))
     }
 
     fn s3_chore(&self, method: &str, target: &str, headers: &[&str], body: &str) -> Result<Reply, String> {

@@ -153,6 +153,7 @@ fn changing_routes() -> Vec<String> {
 
 /// Returns whether a call has this name, in which a segment in braces stands for any.
 fn is_call_of(name: &str, call: &str) -> bool {
+    let call = call.split_once('?').map_or(call, |(path, _)| path);
     name.split('/').count() == call.split('/').count()
         && name
             .split('/')

@@ -6,7 +6,10 @@ use serde_json::json;
 use super::calls::Call;
 use super::calls::json as reply;
 use super::calls::unknown_call;
+use super::people::name as checked_name;
 use crate::http::reply::Reply;
+use crate::iam::Name;
+use crate::iam::share_offer;
 use crate::ops::files::FileLayer;
 use crate::ops::files::change::ChangeOutcome;
 use crate::ops::files::change::KEYS_MAX;
@@ -25,6 +28,18 @@ struct FileSubject {
     recursive: bool,
 }
 
+/// The choice whether shares from strangers wait for consent.
+#[derive(Deserialize)]
+struct ConsentChoice {
+    asks_first: bool,
+}
+
+/// A user to block.
+#[derive(Deserialize)]
+struct SenderName {
+    name: String,
+}
+
 /// Answers a call. There is one line for each.
 pub(super) async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, Error> {
     let files = call.service.files(&call.context).await?;
@@ -41,6 +56,7 @@ pub(super) async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<
         ("POST", "trash") => reply(&files.deleted(&subject()?.bucket).await?),
         ("GET", "teams") => reply(&json!({ "teams": files.teams().await? })),
         ("PUT", "teams") => reply(&json!({ "bucket": files.put_team(&call.document()?).await? })),
+        (_, name @ ("offers" | "blocked")) => Box::pin(consent(call, method, name)).await?,
         (_, name @ ("tasks" | "teams" | "purge" | "versions" | "restore-version" | "shares")) => {
             about(call, &files, (method, name), subject()?).await?
         }
@@ -72,6 +88,24 @@ async fn about(
         }
         ("DELETE", "tasks") => files.dismiss(id).await?,
         ("DELETE", "teams") => files.delete_team(bucket).await?,
+        _ => return Err(unknown_call(method, &format!("files/{name}"))),
+    }
+    Ok(reply(&json!({})))
+}
+
+/// Answers a call about the shares that the caller wants to receive.
+async fn consent(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, Error> {
+    let iam = &call.iam(share_offer::ACTION)?;
+    match (method, name) {
+        ("GET", "offers") => return Ok(reply(&share_offer::inbox(iam).await?)),
+        ("PUT", "offers") => {
+            share_offer::set_asks_first(iam, call.document::<ConsentChoice>()?.asks_first).await?
+        }
+        ("POST", "offers") => share_offer::accept(iam, &call.document::<FileSubject>()?.id).await?,
+        ("PUT", "blocked") => {
+            share_offer::block(iam, &checked_name(&call.document::<SenderName>()?.name, Name::LONG)?).await?;
+        }
+        ("DELETE", "blocked") => share_offer::unblock(iam, &call.document::<FileSubject>()?.id).await?,
         _ => return Err(unknown_call(method, &format!("files/{name}"))),
     }
     Ok(reply(&json!({})))

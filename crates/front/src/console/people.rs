@@ -141,11 +141,15 @@ struct NewUser {
     language: Option<String>,
     #[serde(default)]
     stay: bool,
+    /// `true` if shares from strangers wait for the consent of the person.
+    #[serde(default)]
+    asks_first: bool,
 }
 
 /// Creates the user of a person with an invitation, or without one if the settings allow it, and signs in.
 pub async fn register(call: &Call<'_>) -> Result<Reply, Error> {
-    let NewUser { code, name, password, display_name, email, language, stay } = call.document()?;
+    let NewUser { code, name, password, display_name, email, language, stay, asks_first } =
+        call.document()?;
     if code.is_none() && !call.settings.registration {
         return Err(Error::with(ErrorCode::AccessDenied, "A new user needs an invitation."));
     }
@@ -161,6 +165,7 @@ pub async fn register(call: &Call<'_>) -> Result<Reply, Error> {
         pending_email: email::address(&email.unwrap_or_default())?,
         language: language.as_deref().map(profile::language).transpose()?.unwrap_or_default(),
         awaits_approval: code.is_none() && call.site.settings.needs_approval,
+        asks_first,
         ..UserProfile::default()
     };
     if profile.pending_email.is_some() {

@@ -9,6 +9,7 @@ use super::context::IamContext;
 use super::entity::Entity as _;
 use super::external::is_external;
 use super::home_policy;
+use super::id;
 use super::login;
 use super::name::Name;
 use super::transaction::no_such;
@@ -32,15 +33,33 @@ const ID_CHARS: usize = 10;
 
 /// Gives a user a home folder. The caller writes the rows of the user and of the login.
 pub(super) fn give(user: &mut User, quota: Option<u64>) -> HomeFolder {
-    let bucket = bucket_name(user);
+    let bucket = bucket_name(user, &user.id);
     user.policies.inline.insert(POLICY.to_owned(), home_policy::text(&bucket));
     HomeFolder { bucket, quota, is_created: false }
 }
 
-fn bucket_name(user: &User) -> String {
+/// Gives a user a new, empty home folder instead of this one. Its name is random, because [`give`] would choose the old bucket again.
+pub(super) fn replace(service: &IamService, user: &mut User, home: &mut HomeFolder) {
+    let bucket = bucket_name(user, &id::unique("", service.entropy.as_ref()));
+    // The changes that an administrator has made to the policy stay.
+    if let Some(policy) = user.policies.inline.get_mut(POLICY) {
+        for end in ['"', '/', '*'] {
+            *policy = policy.replace(&format!(":::{}{end}", home.bucket), &format!(":::{bucket}{end}"));
+        }
+    }
+    *home = HomeFolder { bucket, quota: home.quota, is_created: false };
+}
+
+/// Returns the part of the name of a home's bucket that comes from its first user.
+pub(crate) fn title(bucket: &str) -> &str {
+    let parts = bucket.strip_prefix("home-").and_then(|rest| rest.rsplit_once('-'));
+    parts.filter(|(name, id)| !name.is_empty() && id.len() == ID_CHARS).map_or(bucket, |(name, _)| name)
+}
+
+fn bucket_name(user: &User, id: &str) -> String {
     let letter = |char: char| if char.is_ascii_alphanumeric() { char.to_ascii_lowercase() } else { '-' };
     let name: String = user.name.chars().take(NAME_CHARS_MAX).map(letter).collect();
-    let id = &user.id[user.id.len().saturating_sub(ID_CHARS)..];
+    let id = &id[id.len().saturating_sub(ID_CHARS)..];
     format!("home-{name}-{}", id.to_ascii_lowercase())
 }
 
@@ -85,6 +104,12 @@ pub async fn give_external(service: &IamService, caller: &Caller, quota: Option<
 /// Returns the home folder of a caller.
 pub async fn of(service: &IamService, caller: &Caller) -> Result<Option<HomeFolder>, Error> {
     Ok(service.login_of(caller).await?.home)
+}
+
+/// Returns the buckets of the home folder of a caller, and of those that were handed over to it.
+pub(crate) async fn owned(service: &IamService, caller: &Caller) -> Result<Vec<String>, Error> {
+    let Principal::User { id, .. } = &caller.principal else { return Ok(Vec::new()) };
+    service.owned_homes(caller.account, id).await
 }
 
 /// Records that the bucket of a home folder exists and has its quota. If another request changes the login meanwhile, the next

@@ -36,7 +36,7 @@ pub async fn revoke(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     drop(turn);
     let (home, links) = revoke_credentials(call, (name, &user.id), &hash).await?;
     let Some(home) = home else { return links.abort_uploads(call.service).await };
-    let shares = end_shares(call, &user.id, &home).await;
+    let shares = end_shares(call, &user.id).await;
     // A repeated call no longer finds the links.
     shares.and(links.with_bucket(&home.bucket).abort_uploads(call.service).await)
 }
@@ -74,17 +74,10 @@ async fn revoke_credentials(
     .await
 }
 
-/// Ends the shares that a user has made. They are all in its home.
-async fn end_shares(call: &IamContext<'_>, user_id: &str, home: &HomeFolder) -> Result<(), Error> {
-    let service = call.service;
-    let Some(bucket) = service.store.buckets().get_by_name(&home.bucket).await? else { return Ok(()) };
-    let bucket = bucket.record.id;
-    for key in service.store.sharing().keys(bucket, "").await? {
-        for (id, share) in service.shares_of(bucket, &key).await? {
-            if share.owner.is_some_and(|(_, owner)| owner == user_id) {
-                service.delete_share((bucket, &key), &id).await?;
-            }
-        }
+/// Ends the shares that a user has made.
+async fn end_shares(call: &IamContext<'_>, user_id: &str) -> Result<(), Error> {
+    for (bucket, key, id) in call.service.shares_by(call.account, user_id).await? {
+        call.service.delete_share((bucket, &key), &id).await?;
     }
     Ok(())
 }

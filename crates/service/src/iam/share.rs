@@ -18,10 +18,10 @@ use super::document::limit_exceeded;
 use super::id;
 use super::lineage::InheritedLimits;
 use super::load_caller::PolicySet;
-use super::login;
 use super::name::Name;
 use super::share_link::VISITOR_KEY;
 use super::share_link::literal;
+use super::share_offer;
 use super::transaction::IamTransaction;
 use super::transaction::no_such;
 use crate::base::AccountId;
@@ -105,16 +105,13 @@ fn statements(ActiveShare { share, expires, .. }: &ActiveShare) -> Vec<Value> {
 
 /// Refuses a share that its recipient has no room for. A sender may take as much as it leaves free for all others, so nobody
 /// can use up the room of a person. Team folders have a limit of their own.
-fn require_room(known: &[(String, FileShare)], new: &FileShare) -> Result<(), Error> {
-    fn sender(share: &FileShare) -> Option<&str> {
-        share.owner.as_ref().map(|(_, id)| id.as_str())
-    }
+pub(super) fn require_room(known: &[(String, FileShare)], new: &FileShare) -> Result<(), Error> {
     // Each request of the recipient has the keys of all its shares in its policies.
     let weight = |is_counted: &dyn Fn(&FileShare) -> bool| -> usize {
         let counted = known.iter().filter(|(_, share)| is_counted(share));
         counted.map(|(_, share)| 1 + literal(&share.key).len() / 256).sum()
     };
-    let own = weight(&|share| sender(share) == sender(new));
+    let own = weight(&|share| share.owner_id() == new.owner_id());
     let of_kind = weight(&|share| share.owner.is_some() == new.owner.is_some());
     if own + of_kind < SHARES_MAX * 2 {
         Ok(())
@@ -123,10 +120,23 @@ fn require_room(known: &[(String, FileShare)], new: &FileShare) -> Result<(), Er
     }
 }
 
+pub(super) fn no_such_share() -> Error {
+    Error::with(ErrorCode::NoSuchEntity, "There is no such share. It may have been deleted.")
+}
+
+/// Returns the rows of the shares and offers that a user or group has got.
+async fn received_rows(transaction: &IamTransaction<'_>, recipient: &str) -> Result<Vec<RowKey>, Error> {
+    let mut rows = Vec::new();
+    for recipient in [recipient, &share_offer::inbox_of(recipient)] {
+        let prefix = file_keys::shares_for(transaction.call.account, recipient);
+        rows.extend(transaction.scan::<Empty>(prefix, ROWS_MAX).await?.into_iter().map(|(row, _)| row));
+    }
+    Ok(rows)
+}
+
 /// Deletes the shares that a user or group has got, in the transaction that deletes it.
 pub(super) async fn delete_all(transaction: &mut IamTransaction<'_>, recipient: &str) -> Result<(), Error> {
-    let prefix = file_keys::shares_for(transaction.call.account, recipient);
-    for (row, _) in transaction.scan::<Empty>(prefix, ROWS_MAX).await? {
+    for row in received_rows(transaction, recipient).await? {
         transaction.delete(row);
     }
     Ok(())
@@ -138,10 +148,14 @@ pub(super) async fn rename(
     recipient: &str,
     name: &str,
 ) -> Result<(), Error> {
-    let prefix = file_keys::shares_for(transaction.call.account, recipient);
-    for (row, _) in transaction.scan::<Empty>(prefix, ROWS_MAX).await? {
+    for row in received_rows(transaction, recipient).await? {
         if let Some(share) = transaction.read::<FileShare>(row.clone()).await? {
-            transaction.put_row(row, &FileShare { recipient: name.to_owned(), ..share });
+            let owner = if share.is_ownership() {
+                Some((name.to_owned(), recipient.to_owned()))
+            } else {
+                share.owner
+            };
+            transaction.put_row(row, &FileShare { recipient: name.to_owned(), owner, ..share });
         }
     }
     Ok(())
@@ -149,18 +163,13 @@ pub(super) async fn rename(
 
 /// Gives the shares that a user has made its new name, in the transaction that renames it.
 pub(super) async fn rename_owner(transaction: &mut IamTransaction<'_>, user: &User) -> Result<(), Error> {
-    let store = &transaction.call.service.store;
-    let Some(home) = login::read(transaction, &user.id).await?.home else { return Ok(()) };
-    let Some(home) = store.buckets().get_by_name(&home.bucket).await? else { return Ok(()) };
-    for key in store.sharing().keys(home.record.id, "").await? {
-        for id in store.sharing().get(home.record.id, &key).await?.shares {
-            let share = transaction.read::<FileShare>(file_keys::share(&id)).await?;
-            if let Some(share) =
-                share.filter(|share| share.owner.as_ref().is_some_and(|(_, id)| *id == user.id))
-            {
-                let owner = Some((user.name.clone(), user.id.clone()));
-                transaction.put_row(file_keys::share(&id), &FileShare { owner, ..share });
-            }
+    let call = transaction.call;
+    for (_, _, id) in call.service.shares_by(call.account, &user.id).await? {
+        if let Some(share) = transaction.read::<FileShare>(file_keys::share(&id)).await?
+            && share.owner_id() == Some(&user.id)
+        {
+            let owner = Some((user.name.clone(), user.id.clone()));
+            transaction.put_row(file_keys::share(&id), &FileShare { owner, ..share });
         }
     }
     Ok(())
@@ -188,7 +197,7 @@ impl IamService {
     }
 
     /// Returns all rows of the shares of a user or group, with their ids.
-    async fn share_rows(
+    pub(super) async fn share_rows(
         &self,
         account: AccountId,
         recipient: &str,
@@ -249,7 +258,7 @@ impl IamService {
     }
 
     /// Returns whether the owner of a share was deleted.
-    async fn is_orphan(&self, account: AccountId, share: &FileShare) -> Result<bool, Error> {
+    pub(super) async fn is_orphan(&self, account: AccountId, share: &FileShare) -> Result<bool, Error> {
         let Some((_, id)) = &share.owner else { return Ok(false) };
         Ok(self.record::<Empty>(&identity_keys::login(account, id)).await?.is_none())
     }
@@ -263,7 +272,7 @@ impl IamService {
     }
 
     /// Deletes the shares of a recipient whose owners were deleted, and returns the others.
-    async fn drop_orphans(
+    pub(super) async fn drop_orphans(
         &self,
         account: AccountId,
         recipient: &str,
@@ -308,6 +317,56 @@ impl IamService {
         Ok(shares)
     }
 
+    /// Returns bucket, key and id of the shares and offers that a user has made. They are all in the homes that it owns.
+    pub(super) async fn shares_by(
+        &self,
+        account: AccountId,
+        user_id: &str,
+    ) -> Result<Vec<(BucketId, String, String)>, Error> {
+        let mut made = Vec::new();
+        for home in self.owned_homes(account, user_id).await? {
+            let Some(home) = self.store.buckets().get_by_name(&home).await? else { continue };
+            for key in self.store.sharing().keys(home.record.id, "").await? {
+                for (id, share) in self.shares_of(home.record.id, &key).await? {
+                    if share.owner_id() == Some(user_id) && !share.is_ownership() {
+                        made.push((home.record.id, key.clone(), id));
+                    }
+                }
+            }
+        }
+        Ok(made)
+    }
+
+    /// Returns the id of the row for a share: that of the share or offer which it changes, or a new one. Returns `None` if that
+    /// row has just been deleted.
+    async fn choose_row(
+        &self,
+        transaction: &mut Transaction,
+        (account, recipient): (AccountId, &str),
+        share: &mut FileShare,
+    ) -> Result<Option<String>, Error> {
+        // In this order, an offer that is accepted meanwhile is in at least one of the lists.
+        let offers = self.drop_orphans(account, &share_offer::inbox_of(recipient)).await?;
+        let known = self.drop_orphans(account, recipient).await?;
+        let needs_consent = self.needs_consent(transaction, account, share, &known).await?;
+        let mut all = known.iter().chain(&offers);
+        if let Some((id, old)) = all.find(|(_, old)| old.bucket == share.bucket && old.key == share.key) {
+            let row = file_keys::share(id);
+            let Some(stored) = self.store.identities().get::<Empty>(&row).await? else { return Ok(None) };
+            transaction.expect_unchanged(row, Some(stored.revision));
+            share.may_publish =
+                share.may_publish.or(old.may_publish.filter(|_| old.may_change == share.may_change));
+            return Ok(Some(id.clone()));
+        }
+        let id = format!("{account}/{recipient}/{}", id::unique("", self.entropy.as_ref()));
+        match needs_consent {
+            true => {
+                share_offer::require_inbox_room(&offers, share).map(|()| Some(share_offer::offer_id(&id)))
+            }
+            false => require_room(&known, share).map(|()| Some(id)),
+        }
+    }
+
     /// Writes a share that has been authorized, or changes the one that its recipient has. Returns its id.
     pub(crate) async fn put_share(
         &self,
@@ -322,7 +381,10 @@ impl IamService {
             true => {
                 self.entity::<Group>(account, &share.recipient).await?.map(|group| (group.id, group.name))
             }
-            false => self.entity::<User>(account, &share.recipient).await?.map(|user| (user.id, user.name)),
+            false => match self.entity::<User>(account, &share.recipient).await? {
+                Some(user) => Some((user.id, user.name)),
+                None => self.user_by_login(account, &share.recipient).await?.map(|user| (user.id, user.name)),
+            },
         };
         let recipient;
         (recipient, share.recipient) = found.ok_or_else(|| no_such(kind, &share.recipient))?;
@@ -332,21 +394,11 @@ impl IamService {
                 "The file or folder belongs to this user already.",
             ));
         }
-        let known = self.drop_orphans(account, &recipient).await?;
-        let id = match known.iter().find(|(_, known)| known.bucket == share.bucket && known.key == share.key)
-        {
-            Some((id, known)) => {
-                share.may_publish =
-                    share.may_publish.or(known.may_publish.filter(|_| known.may_change == share.may_change));
-                id.clone()
-            }
-            None => {
-                require_room(&known, &share)?;
-                format!("{account}/{recipient}/{}", id::unique("", self.entropy.as_ref()))
-            }
-        };
         for _ in 0..ATTEMPTS_MAX {
             let (mut transaction, sharing) = (Transaction::new(), self.store.sharing());
+            let Some(id) = self.choose_row(&mut transaction, (account, &recipient), &mut share).await? else {
+                continue;
+            };
             if !sharing.expect_object(&mut transaction, bucket, &share.key).await? && !share.key.is_empty() {
                 return Err(Error::new(ErrorCode::NoSuchKey));
             }
@@ -359,28 +411,27 @@ impl IamService {
             }
             transaction.put(file_keys::share(&id), &share);
             if self.store.identities().commit(transaction).await? {
-                return Ok(id);
+                return Ok(share_offer::public_id(&id));
             }
         }
         Err(Error::new(ErrorCode::SlowDown))
     }
 
-    /// Deletes a share of this file or folder. The deletion has been authorized.
+    /// Deletes a share or offer of this file or folder. The deletion has been authorized.
     pub(crate) async fn delete_share(&self, path: (BucketId, &str), id: &str) -> Result<(), Error> {
+        let id = share_offer::public_id(id);
+        let ids = [share_offer::offer_id(&id), id];
         for _ in 0..ATTEMPTS_MAX {
             let (mut transaction, mut is_known) = (Transaction::new(), false);
             let remove = |path: &mut crate::store::records::SharedPath| {
-                is_known = path.shares.iter().any(|known| known == id);
-                path.shares.retain(|known| known != id);
+                is_known = path.shares.iter().any(|known| ids.contains(known));
+                path.shares.retain(|known| !ids.contains(known));
             };
             self.store.sharing().edit(&mut transaction, path, remove).await?;
             if !is_known {
-                return Err(Error::with(
-                    ErrorCode::NoSuchEntity,
-                    "There is no such share. It may have been deleted.",
-                ));
+                return Err(no_such_share());
             }
-            transaction.delete(file_keys::share(id));
+            ids.iter().for_each(|id| transaction.delete(file_keys::share(id)));
             if self.store.identities().commit(transaction).await? {
                 return Ok(());
             }

@@ -85,6 +85,16 @@ impl Record for FileShare {
 }
 
 impl FileShare {
+    /// Returns the unique id of the user who shares.
+    pub fn owner_id(&self) -> Option<&str> {
+        self.owner.as_ref().map(|(_, id)| id.as_str())
+    }
+
+    /// Returns whether this makes its recipient the owner of a home that was handed over. No user can share a whole home.
+    pub const fn is_ownership(&self) -> bool {
+        self.owner.is_some() && self.key.is_empty()
+    }
+
     /// Returns whether the recipient may pass the share on with a link.
     pub fn allows_links(&self) -> bool {
         self.may_publish.unwrap_or(self.may_change)

@@ -3,6 +3,7 @@
 use serde::Deserialize;
 use serde::Serialize;
 
+use super::FileShare;
 use super::Record;
 use crate::base::Lineage;
 use crate::base::Timestamp;
@@ -21,13 +22,24 @@ pub struct UserProfile {
     pub second_factor: Option<SecondFactor>,
     /// `true` if the person has chosen the name of the user, and no administrator.
     pub has_chosen_name: bool,
+    /// `true` if shares from strangers wait until the person accepts them.
+    pub asks_first: bool,
+    /// The users whose shares the person refuses: their name at that time, and their unique id.
+    pub blocked: Vec<(String, String)>,
+}
+
+impl UserProfile {
+    /// Returns whether the person has blocked the owner of a share.
+    pub fn blocks(&self, share: &FileShare) -> bool {
+        self.blocked.iter().any(|(_, id)| share.owner_id() == Some(id))
+    }
 }
 
 impl Record for UserProfile {
-    const FORMAT: u8 = 2;
+    const FORMAT: u8 = 3;
 
     fn added_since(format: u8) -> usize {
-        usize::from(format < 2)
+        usize::from(format < 2) + 2 * usize::from(format < 3)
     }
 }
 

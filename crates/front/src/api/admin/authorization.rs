@@ -237,6 +237,7 @@ const fn is_reserved_for_root(operation: Operation) -> bool {
             | Operation::ListUsers
             | Operation::CreateUser
             | Operation::DeleteUser
+            | Operation::HandOverFiles
             | Operation::ListKeys
             | Operation::CreateKey
             | Operation::SetKeyState

@@ -216,6 +216,7 @@ impl<'a> AdminRequest<'a> {
             | Operation::ListUsers
             | Operation::CreateUser
             | Operation::DeleteUser
+            | Operation::HandOverFiles
             | Operation::ListKeys
             | Operation::CreateKey
             | Operation::SetKeyState
@@ -273,7 +274,7 @@ impl<'a> AdminRequest<'a> {
                 | Operation::ListBuckets
                 | Operation::ListUsers
                 | Operation::CreateUser
-                | Operation::DeleteUser
+                | Operation::DeleteUser | Operation::HandOverFiles
                 | Operation::ListKeys
                 | Operation::CreateKey
                 | Operation::Trace

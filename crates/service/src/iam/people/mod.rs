@@ -38,7 +38,7 @@ fn refusal(reason: &str, message: &'static str) -> Error {
 }
 
 /// Returns name and unique id of the calling user.
-fn own_user<'a>(call: &IamContext<'a>) -> Result<(&'a str, &'a str), Error> {
+pub(super) fn own_user<'a>(call: &IamContext<'a>) -> Result<(&'a str, &'a str), Error> {
     match &call.caller.principal {
         Principal::User { name, id, .. } => Ok((name, id)),
         _ => Err(Error::with(ErrorCode::AccessDenied, "Only users have a profile.")),

@@ -107,7 +107,7 @@ pub(super) async fn edit(
 }
 
 /// Changes the profile of the caller.
-pub(super) async fn edit_own<T>(
+pub(in crate::iam) async fn edit_own<T>(
     call: &IamContext<'_>,
     edit: impl AsyncFn(&mut IamTransaction<'_>, &mut UserProfile) -> Result<T, Error>,
 ) -> Result<T, Error> {

@@ -295,10 +295,9 @@ pub async fn change(
 /// Deletes a link. Only its owner, and the owner of the home that it leads into, may do this without a permission.
 pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
     let found = call.service.share_link(id).await?.filter(|info| info.link.account == call.account);
-    let home = super::home::of(call.service, call.caller).await?.map(|home| home.bucket);
-    let is_of_recipient = |link: &ShareLink| {
-        home.as_ref() == Some(&link.bucket) && matches!(link.owner, ShareLinkOwner::User { .. })
-    };
+    let homes = super::home::owned(call.service, call.caller).await?;
+    let is_of_recipient =
+        |link: &ShareLink| homes.contains(&link.bucket) && matches!(link.owner, ShareLinkOwner::User { .. });
     let decides = |link: &ShareLink| {
         Owner::new(call.context).is_ok_and(|owner| owner.owns(link) || is_of_recipient(link))
     };

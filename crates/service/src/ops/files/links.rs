@@ -37,16 +37,17 @@ impl FileLayer<'_> {
         }
     }
 
-    /// Returns the links that others have made into the home of the caller, without their tokens.
+    /// Returns the links that others have made into the homes of the caller, without their tokens.
     pub async fn foreign_links(&self) -> Result<Vec<ShareLinkInfo>, Error> {
         let iam = self.service.iam();
-        let Some(home) = crate::iam::home::of(iam, self.caller).await? else { return Ok(Vec::new()) };
-        let Some(home) = self.find(&home.bucket).await? else { return Ok(Vec::new()) };
         let mut links = Vec::new();
-        for key in self.store().sharing().keys(home.id(), "").await? {
-            for id in self.store().sharing().get(home.id(), &key).await?.links {
-                let link = iam.share_link(&id).await?;
-                links.extend(link.filter(|info| self.is_recipient_link(info)));
+        for home in crate::iam::home::owned(iam, self.caller).await? {
+            let Some(home) = self.find(&home).await? else { continue };
+            for key in self.store().sharing().keys(home.id(), "").await? {
+                for id in self.store().sharing().get(home.id(), &key).await?.links {
+                    let link = iam.share_link(&id).await?;
+                    links.extend(link.filter(|info| self.is_recipient_link(info)));
+                }
             }
         }
         Ok(links)

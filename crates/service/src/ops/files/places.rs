@@ -10,6 +10,8 @@ use super::OpenBucket;
 use super::drive::PlaceList;
 use super::names;
 use super::shares::ShareAccess;
+use crate::base::Principal;
+use crate::iam::home;
 use crate::ops::Error;
 use crate::policy::RequiredPermission;
 use crate::s3::error_code::ErrorCode;
@@ -29,6 +31,9 @@ pub struct FileSpace {
     /// `true` if its database is unreachable, so that size and quota are unknown.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     unavailable: bool,
+    /// `true` for the home of another person that now belongs to the caller.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    handed_over: bool,
 }
 
 /// A file or folder that another person shares with the caller.
@@ -110,14 +115,26 @@ impl FileLayer<'_> {
             known.insert((bucket, String::new()));
         }
         let mut shares = iam.received_shares(self.caller).await?;
+        if let Principal::User { name, .. } = &self.caller.principal
+            && shares.iter().any(|(_, share)| share.owner.is_some())
+        {
+            // A blocked sender can still share with a group of the caller.
+            let profile = iam.profile(self.caller.account, name).await?;
+            shares.retain(|(_, share)| !profile.blocks(share));
+        }
         // Of several shares of one place, the list shows the one with the most rights.
         shares.sort_by_key(|(_, share)| !share.may_change);
         for (id, share) in shares {
-            let is_own = share.owner.as_ref().is_some_and(|(_, owner)| *owner == self.caller.user_id());
+            let handed_over = share.is_ownership();
+            let is_own = !handed_over && share.owner_id() == Some(&self.caller.user_id());
             let is_new = !is_own && known.insert((share.bucket.clone(), share.key.clone()));
             let Some(bucket) = self.find(&share.bucket).await?.filter(|_| is_new) else { continue };
             let (access, group) = (ShareAccess::of(&share), share.is_group.then_some(share.recipient));
             match share.owner {
+                Some(_) if handed_over => {
+                    let name = Some(home::title(&share.bucket).to_owned());
+                    places.teams.push(FileSpace { name, handed_over, ..self.space(&bucket, access).await? });
+                }
                 Some((owner, _)) => places.shared.push(ReceivedShare {
                     id,
                     bucket: share.bucket,
@@ -173,12 +190,15 @@ impl FileLayer<'_> {
             bytes,
             quota,
             unavailable,
+            handed_over: false,
         })
     }
 
-    /// Returns whether a bucket is the home of the caller.
+    /// Returns whether a bucket is the home of the caller, or was handed over to it.
     pub(super) async fn is_home(&self, bucket: &OpenBucket) -> Result<bool, Error> {
-        let home = crate::iam::home::of(self.service.iam(), self.caller).await?;
-        Ok(home.is_some_and(|home| home.bucket == bucket.name.as_str()))
+        let (iam, name) = (self.service.iam(), bucket.name.as_str());
+        // The usual case needs no scan.
+        Ok(home::of(iam, self.caller).await?.is_some_and(|home| home.bucket == name)
+            || home::owned(iam, self.caller).await?.iter().any(|home| home == name))
     }
 }

@@ -9,6 +9,7 @@ use super::OpenBucket;
 use super::invalid;
 use crate::base::Lineage;
 use crate::base::Principal;
+use crate::iam::share_offer::public_id;
 use crate::ops::Error;
 use crate::policy::RequiredPermission;
 use crate::s3::error_code::ErrorCode;
@@ -65,6 +66,9 @@ pub struct Recipient {
     /// `true` if the share gives no access, because its owner is disabled or the access key that has made it has ended.
     #[serde(skip_deserializing)]
     ended: bool,
+    /// `true` until the recipient has accepted the share.
+    #[serde(skip_deserializing)]
+    pending: bool,
 }
 
 impl FileLayer<'_> {
@@ -124,7 +128,8 @@ impl FileLayer<'_> {
             id.split('/').next().and_then(|account| account.parse().ok()).unwrap_or(self.caller.account);
         let iam = self.service.iam();
         Ok(Recipient {
-            id,
+            pending: public_id(&id) != id,
+            id: public_id(&id),
             display_name: iam
                 .profile(account, &share.recipient)
                 .await?
@@ -219,6 +224,9 @@ impl FileLayer<'_> {
         let is_recipient = id.starts_with(&format!("{}/{}/", self.caller.account, self.caller.user_id()));
         if !is_recipient || !self.context.permissions.sessions.is_empty() {
             self.require_overseer(&bucket, key, DELETE_SHARE).await?;
+        }
+        if key.is_empty() && bucket.files.team.is_none() {
+            return Err(invalid("The owner of a home changes only by a handover."));
         }
         self.service.iam().delete_share((bucket.id(), key), id).await?;
         self.context.entry(DELETE_SHARE, &format!("arn:aws:s3:::{}/{key} {id}", bucket.name)).changed();

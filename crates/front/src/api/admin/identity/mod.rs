@@ -41,7 +41,9 @@ pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, A
     let query = parse_query(request)?;
     let request = IdentityRequest { request, service: &service, operator, query };
     match request.request.operation {
-        Operation::ListUsers | Operation::CreateUser | Operation::DeleteUser => request.user().await,
+        Operation::ListUsers | Operation::CreateUser | Operation::DeleteUser | Operation::HandOverFiles => {
+            request.user().await
+        }
         Operation::ListKeys | Operation::CreateKey | Operation::SetKeyState | Operation::DeleteKey => {
             request.access_key().await
         }
@@ -59,6 +61,7 @@ fn parse_query<'a>(request: &AdminRequest<'a>) -> Result<Vec<(&'a str, Cow<'a, s
         Operation::ListUsers => &["account", "after"],
         Operation::CreateUser | Operation::CreateKey => &["account"],
         Operation::DeleteUser => &["account", "force", "only_access"],
+        Operation::HandOverFiles => &["account", "to"],
         Operation::ListKeys => &["account", "user"],
         Operation::ExportSetup => &["secrets"],
         _ => &[],

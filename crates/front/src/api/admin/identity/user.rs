@@ -13,6 +13,7 @@ use crate::api::admin::handler::json;
 use crate::base::AccountId;
 use crate::iam::Paging;
 use crate::iam::entity::Entity as _;
+use crate::iam::handover;
 use crate::iam::policy;
 use crate::iam::revocation;
 use crate::iam::user;
@@ -44,6 +45,14 @@ impl IdentityRequest<'_> {
                     user::delete(&context, &name, force).await.map_err(name_force)?;
                 }
                 Ok(HttpResponse::NoContent().finish())
+            }
+            Operation::HandOverFiles => {
+                let missing = || AdminError::invalid("the parameter to must name the new owner");
+                let (from, to) =
+                    (name(&self.path_parameter()?)?, name(self.query_parameter("to").ok_or_else(missing)?)?);
+                let context = self.iam_context(handover::ACTION)?.about(account)?;
+                let buckets = Box::pin(handover::hand_over(&context, &from, &to)).await?;
+                Ok(json(StatusCode::OK, &wire::HandedOverHomes { buckets }))
             }
             _ => {
                 let paging = Paging::new(self.query_parameter("after"), Some(Paging::LIMIT_MAX))?;

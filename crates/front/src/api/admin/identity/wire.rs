@@ -76,6 +76,13 @@ pub struct NewUser {
     pub policies: Vec<String>,
 }
 
+/// The result of a handover.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HandedOverHomes {
+    /// Buckets of the homes that have changed their owner.
+    pub buckets: Vec<String>,
+}
+
 /// An access key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccessKey {

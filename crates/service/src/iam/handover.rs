@@ -1,0 +1,201 @@
+//! Hands the files of one user over to another, the heir.
+//!
+//! The home changes its owner as a whole bucket. No object is written, so its versions, its bin and the paths of its recipients
+//! stay. The heir owns it through a share of the whole bucket with itself ([`FileShare::is_ownership`]). For each home:
+//!
+//! 1. The heir becomes a second owner. From now on, a handover to a third user is refused.
+//! 2. The shares get the heir as their owner, one by one. Each gives access before and after its commit.
+//! 3. The former owner loses the home.
+//!
+//! A start does nothing about an interruption. The home belongs to both users until the call is repeated.
+
+use super::Error;
+use super::IamContext;
+use super::IamService;
+use super::Name;
+use super::document::limit_exceeded;
+use super::home;
+use super::login;
+use super::share::ATTEMPTS_MAX;
+use crate::base::AccountId;
+use crate::base::BucketId;
+use crate::base::Lineage;
+use crate::s3::error_code::ErrorCode;
+use crate::store::Transaction;
+use crate::store::UpdateError;
+use crate::store::file_keys;
+use crate::store::identity_keys;
+use crate::store::records::FileShare;
+use crate::store::records::Login;
+use crate::store::records::SharedPath;
+use crate::store::records::User;
+use crate::sys::failpoint::failpoint;
+
+/// The action in the audit log.
+pub const ACTION: &str = "holdall:HandOverFiles";
+
+/// Homes that one user can own. Each is a statement in the policies of the user.
+const HOMES_MAX: usize = 100;
+
+/// Returns the id of the share through which a user owns a home. Without a bucket, it is the prefix of all such ids.
+fn ownership_id(account: AccountId, user_id: &str, bucket: &str) -> String {
+    format!("{account}/{user_id}/owner-{bucket}")
+}
+
+impl IamService {
+    /// Returns the buckets of the home of a user, and of the homes that were handed over to it.
+    pub(super) async fn owned_homes(&self, account: AccountId, user_id: &str) -> Result<Vec<String>, Error> {
+        let login = self.record::<Login>(&identity_keys::login(account, user_id)).await?;
+        let mut homes = Vec::from_iter(login.and_then(|login| login.home).map(|home| home.bucket));
+        let prefix = file_keys::share(&ownership_id(account, user_id, ""));
+        self.for_each_row(prefix, |_, share: FileShare| homes.push(share.bucket)).await?;
+        homes.sort();
+        homes.dedup();
+        Ok(homes)
+    }
+}
+
+/// Gives the heir all homes that a user owns. Returns their buckets.
+pub async fn hand_over(call: &IamContext<'_>, from: &Name, to: &Name) -> Result<Vec<String>, Error> {
+    let (service, mut handed) = (call.service, Vec::new());
+    let former: User = call.begin().find(from).await?;
+    let (heir, login) = login::find(&mut call.begin(), to).await?;
+    if former.id == heir.id {
+        return Err(Error::with(ErrorCode::InvalidInput, "The files belong to this user already."));
+    }
+    if login.home.is_none() || service.load_user_by_name(call.account, to).await?.is_none() {
+        let message = format!("The user {to} must be enabled and have a home to take over files.");
+        return Err(Error::with(ErrorCode::InvalidInput, message));
+    }
+    for name in service.owned_homes(call.account, &former.id).await? {
+        let Some(bucket) = service.store.buckets().get_by_name(&name).await? else { continue };
+        service.store.sharing().enable(&bucket).await.map_err(UpdateError::into_store_error)?;
+        let home = HomeTransfer { call, former: &former, heir: &heir, name: &name, bucket: bucket.record.id };
+        home.add_owner().await?;
+        failpoint!("handover::owner::after");
+        home.pass_shares().await?;
+        home.remove_owner(from, to).await?;
+        failpoint!("handover::release::after");
+        // The former owner could share and rename until now.
+        home.pass_shares().await?;
+        call.context.entry(ACTION, &format!("arn:aws:s3:::{name} {to}")).changed();
+        handed.push(name);
+    }
+    Ok(handed)
+}
+
+/// The handover of one home.
+struct HomeTransfer<'a> {
+    call: &'a IamContext<'a>,
+    former: &'a User,
+    heir: &'a User,
+    name: &'a str,
+    bucket: BucketId,
+}
+
+impl HomeTransfer<'_> {
+    fn new_owner(&self) -> (String, String) {
+        (self.heir.name.clone(), self.heir.id.clone())
+    }
+
+    /// Does step 1.
+    async fn add_owner(&self) -> Result<(), Error> {
+        let (service, account) = (self.call.service, self.call.account);
+        let owned = service.owned_homes(account, &self.heir.id).await?;
+        if owned.iter().filter(|other| *other != self.name).count() >= HOMES_MAX {
+            return Err(limit_exceeded("HomesPerUser", HOMES_MAX));
+        }
+        let id = ownership_id(account, &self.heir.id, self.name);
+        let ownership = FileShare {
+            bucket: self.name.to_owned(),
+            key: String::new(),
+            may_change: true,
+            owner: Some(self.new_owner()),
+            recipient: self.heir.name.clone(),
+            is_group: false,
+            may_publish: None,
+            lineage: Lineage::default(),
+        };
+        for _ in 0..ATTEMPTS_MAX {
+            let (mut transaction, sharing) = (Transaction::new(), service.store.sharing());
+            let add = |path: &mut SharedPath| {
+                path.shares.retain(|known| *known != id);
+                path.shares.push(id.clone());
+            };
+            sharing.expect_object(&mut transaction, self.bucket, "").await?;
+            sharing.edit(&mut transaction, (self.bucket, ""), add).await?;
+            let shares = service.shares_of(self.bucket, "").await?;
+            let mut owners = shares.into_iter().filter_map(|(_, share)| share.owner);
+            if let Some((other, _)) = owners.find(|(_, id)| *id != self.former.id && *id != self.heir.id) {
+                let message =
+                    format!("A handover of {} with {other} is unfinished. Repeat it first.", self.name);
+                return Err(Error::with(ErrorCode::EntityAlreadyExists, message));
+            }
+            transaction.put(file_keys::share(&id), &ownership);
+            if service.store.identities().commit(transaction).await? {
+                return Ok(());
+            }
+        }
+        Err(Error::new(ErrorCode::SlowDown))
+    }
+
+    /// Does step 2.
+    async fn pass_shares(&self) -> Result<(), Error> {
+        let sharing = self.call.service.store.sharing();
+        for key in sharing.keys(self.bucket, "").await?.iter().filter(|key| !key.is_empty()) {
+            for id in sharing.get(self.bucket, key).await?.shares {
+                self.pass_share(&id).await?;
+                failpoint!("handover::share::after");
+            }
+        }
+        Ok(())
+    }
+
+    async fn pass_share(&self, id: &str) -> Result<(), Error> {
+        let (service, row) = (self.call.service, file_keys::share(id));
+        for _ in 0..ATTEMPTS_MAX {
+            let stored = service.store.identities().get::<FileShare>(&row).await?;
+            let Some(stored) = stored.filter(|stored| stored.record.owner_id() == Some(&self.former.id))
+            else {
+                return Ok(());
+            };
+            let mut share = FileShare { owner: Some(self.new_owner()), ..stored.record };
+            if !share.is_group && share.recipient == self.heir.name {
+                return service.delete_share((self.bucket, &share.key), id).await;
+            }
+            // A share outlasts the keys of its former owner, but one that has ended or is to expire gains nothing.
+            if service.check_lineage(&share.lineage).await?.is_some_and(|limits| limits.expires.is_none()) {
+                share.lineage = Lineage::default();
+            }
+            let mut transaction = Transaction::new();
+            transaction.expect_unchanged(row.clone(), Some(stored.revision));
+            transaction.put(row.clone(), &share);
+            if service.store.identities().commit(transaction).await? {
+                return Ok(());
+            }
+        }
+        Err(Error::new(ErrorCode::SlowDown))
+    }
+
+    /// Does step 3. It fails unless the heir is still an owner, so the home always has one.
+    async fn remove_owner(&self, from: &Name, to: &Name) -> Result<(), Error> {
+        let call = self.call;
+        let row = |user: &User| file_keys::share(&ownership_id(call.account, &user.id, self.name));
+        call.change(async |transaction| {
+            let heir: User = transaction.find(to).await?;
+            let (mut user, mut login) = login::find(transaction, from).await?;
+            if user.id != self.former.id || transaction.read::<FileShare>(row(&heir)).await?.is_none() {
+                let message = "One of the users has changed during the handover. Repeat it.";
+                return Err(Error::with(ErrorCode::EntityAlreadyExists, message));
+            }
+            if let Some(home) = login.home.as_mut().filter(|home| home.bucket == self.name) {
+                home::replace(call.service, &mut user, home);
+                transaction.put(&user);
+                login::put(transaction, &user.id, &login);
+            }
+            transaction.delete(row(&user));
+            Ok(())
+        })
+        .await
+    }
+}
