@@ -31,7 +31,7 @@ const ADMIN_TEXTS = ['people', 'administration'];
  */
 const PAGES = {
   files: { needsPlaces: true, load: () => import('./pages/files.js') },
-  shared: { needsPlaces: true, load: () => import('./pages/shared-with-me.js') },
+  shared: { needsPlaces: true, texts: ['drive'], load: () => import('./pages/shared-with-me.js') },
   teams: { needsPlaces: true, load: () => import('./pages/teams.js') },
   recent: { needsPlaces: true, load: () => import('./pages/recent.js') },
   search: { needsPlaces: true, load: () => import('./pages/search.js') },

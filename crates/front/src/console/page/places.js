@@ -8,7 +8,7 @@ import { t } from './text.js';
 /** @typedef {'read' | 'change'} Access */
 /** @typedef {{ bucket: string, bytes: number, quota: number | null, unavailable?: boolean }} Space */
 /** @typedef {{ id: string, bucket: string, key: string, access: Access, owner: string, owner_name: string | null, group: string | null }} Share */
-/** @typedef {Space & { name: string, access?: Access }} Team */
+/** @typedef {Space & { name: string, access?: Access, handed_over?: boolean }} Team */
 
 /**
  * @typedef {object} Places
@@ -114,16 +114,17 @@ export const useFileChanges = reload => useListener(fileListeners, reload, [relo
  * @property {[string, string][]} above text and address of the page that lists it
  * @property {boolean} mayChange
  * @property {boolean} hasTrash
+ * @property {boolean} [isOwn]
  */
 
 /** @param {string} bucket @param {string} key @returns {Top} */
 export function topOf(bucket, key) {
   const { home, teams, shared, lists_buckets } = places();
-  if (home?.bucket === bucket) return { kind: 'home', key: '', name: t('places.home'), above: [], mayChange: true, hasTrash: true };
+  if (home?.bucket === bucket) return { kind: 'home', key: '', name: t('places.home'), above: [], mayChange: true, hasTrash: true, isOwn: true };
   const team = teams.find(team => team.bucket === bucket);
   if (team) {
     const mayChange = team.access === 'change';
-    return { kind: 'team', key: '', name: team.name, above: [[t('places.teams'), '#/teams']], mayChange, hasTrash: mayChange };
+    return { kind: 'team', key: '', name: team.name, above: [[t('places.teams'), '#/teams']], mayChange, hasTrash: mayChange, isOwn: team.handed_over };
   }
   const shares = shared.filter(share => share.bucket === bucket && (isFolderKey(share.key) ? key.startsWith(share.key) : key === share.key));
   const [first] = shares.sort((a, b) => a.key.length - b.key.length);

@@ -26,7 +26,7 @@ export default function Register({ path: [given] }) {
   /** @param {Record<string, any>} values */
   const register = async values => {
     const email = values.email?.trim() || null;
-    const person = { name: values.name.trim() || null, display_name: values.displayName.trim() || null, email, language };
+    const person = { name: values.name.trim() || null, display_name: values.displayName.trim() || null, email, language, asks_first: !isInvited };
     const stay = Boolean(values.stay);
     const reply = await call('POST', 'register', { code, ...person, password: confirmed(values, 'password'), stay }, { credentials: null }).catch(inWords);
     forget();

@@ -4,11 +4,12 @@ import { call, s3 } from '../client.js';
 import { byName, personName } from '../format.js';
 import { isFolderKey, loadPlaces, useFileChanges, usePlaces } from '../places.js';
 import { t } from '../text.js';
-import { confirm, Empty, Page, useLoad } from '../ui.js';
+import { confirm, Empty, Page, Trouble, useLoad } from '../ui.js';
 import { tell } from './files/actions.js';
 import { toEntry } from './files/calls.js';
 import { List } from './files/list.js';
 import { nameOf } from './files/listing.js';
+import { block, loadInbox, Offers, Senders } from './sharing/offers.js';
 
 /** @typedef {import('../places.js').Share} Share */
 /** @typedef {import('./files/listing.js').Entry & { shares: Share[] }} SharedEntry */
@@ -36,7 +37,10 @@ async function leave(share) {
 }
 
 /** @param {SharedEntry} entry */
-const more = ({ shares }) => shares.filter(share => !share.group).map(share => ({ title: t('places.leave'), icon: 'close', run: () => leave(share) }));
+const more = ({ shares }) => [
+  ...shares.filter(share => !share.group).map(share => ({ title: t('places.leave'), icon: 'close', run: () => leave(share) })),
+  { title: t('offers.block'), icon: 'lock', run: () => block(shares[0]) },
+];
 
 export default function SharedWithMe() {
   const { shared } = usePlaces();
@@ -47,9 +51,14 @@ export default function SharedWithMe() {
     return Promise.all([...byPath.values()].map(shares => entryOf(shares, signal)));
   }, [JSON.stringify(shared)]);
   useFileChanges(reload);
+  const inbox = useLoad(loadInbox, []);
+  useFileChanges(inbox.reload);
   const entries = data?.toSorted(byName()).sort((a, b) => Number(b.isFolder) - Number(a.isFolder));
   return html`<${Page} title=${t('places.shared')} />
+    <${Trouble} error=${inbox.error} />
+    ${inbox.data && html`<${Offers} inbox=${inbox.data} />`}
     ${!entries && html`<p class="loading">${t('common.loading')}</p>`}
-    ${entries?.length === 0 && html`<${Empty} icon="user" title=${t('places.noShared')} />`}
-    ${entries && entries.length > 0 && html`<${List} entries=${entries} note=${note} more=${more} />`}`;
+    ${entries?.length === 0 && !inbox.data?.offers.length && html`<${Empty} icon="user" title=${t('places.noShared')} />`}
+    ${entries && entries.length > 0 && html`<${List} entries=${entries} note=${note} more=${more} />`}
+    ${entries && inbox.data && html`<${Senders} inbox=${inbox.data} />`}`;
 }

@@ -75,8 +75,8 @@ export default function Teams() {
     ${data && isEmpty && html`<${Empty} icon="people" title=${t(manages ? 'teams.noneYet' : 'teams.none')} />`}
     ${!isEmpty && html`<ul class="teams">
       ${teams.map(team => html`<li class="card" key=${team.bucket}>
-        <header>${folderLink(team.bucket, team.name)}${manages && !team.unavailable && html`<${Menu} label=${t('files.actionsFor', team)} items=${() => actions(team)} />`}</header>
-        <small>${t(team.access ? `places.access_${team.access}` : 'teams.noMember')}</small>
+        <header>${folderLink(team.bucket, team.name)}${manages && !team.unavailable && !team.handed_over && html`<${Menu} label=${t('files.actionsFor', team)} items=${() => actions(team)} />`}</header>
+        <small>${t(team.handed_over ? 'teams.handedOver' : team.access ? `places.access_${team.access}` : 'teams.noMember')}</small>
         <${UsedSpace} space=${team} />
       </li>`)}
       ${buckets.map(bucket => html`<li class="card" key=${bucket}><header>${folderLink(bucket, bucket)}</header></li>`)}

@@ -1,4 +1,4 @@
-/** English for the drive and its app passwords. */
+/** English for the drive, its app passwords, and the shares that wait to enter it. */
 
 /** @type {Record<string, Record<string, string | ((values: any) => string)>>} */
 export default {
@@ -35,5 +35,20 @@ export default {
     connectWarning: 'Go on only if you have just started this yourself, in an app on your own device. If somebody sent you this link, close it.',
     grant: 'Grant access',
     granted: 'The app has access now. You can close this page, and revoke the access in “My account”.',
+  },
+  offers: {
+    title: 'Waiting for your answer',
+    hint: 'Accept only what you expect: it can reach the computers that sync your files, and so can later shares from this person.',
+    accept: 'Accept',
+    decline: 'Decline',
+    block: 'Block sender',
+    blockTitle: ({ name }) => `Block ${name}?`,
+    blockText: 'All shares from this person leave your list and your synced computers, and no new ones arrive.',
+    blocked: 'Blocked senders',
+    unblock: 'Unblock',
+    asksFirst: 'Ask me first when a stranger shares something',
+    asksFirstHint: 'A stranger is in none of your groups, and shares nothing with you yet.',
+    gone: 'This share or its sender no longer exists.',
+    tooMany: 'Your list is full. Remove an entry first.',
   },
 };

@@ -1,4 +1,4 @@
-/** Chinese for the drive and its app passwords. */
+/** Chinese for the drive, its app passwords, and the shares that wait to enter it. */
 
 /** @type {Record<string, Record<string, string | ((values: any) => string)>>} */
 export default {
@@ -35,5 +35,20 @@ export default {
     connectWarning: '请仅在您刚刚于自己设备的应用中发起登录时继续。如果此链接是别人发给您的，请关闭本页。',
     grant: '授权',
     granted: '应用已获得访问权限，您可以关闭本页。之后可在账号页面撤销授权。',
+  },
+  offers: {
+    title: '等待您确认',
+    hint: '请只接受您预期的内容：它可能同步到您的电脑，此人之后的分享也是如此。',
+    accept: '接受',
+    decline: '拒绝',
+    block: '屏蔽发送者',
+    blockTitle: ({ name }) => `要屏蔽 ${name} 吗？`,
+    blockText: '此人的所有分享将从您的列表和已同步的电脑中移除，您也不会再收到新的分享。',
+    blocked: '已屏蔽的发送者',
+    unblock: '解除屏蔽',
+    asksFirst: '陌生人分享时先询问我',
+    asksFirstHint: '陌生人是指与您不在同一用户组、且尚未向您分享任何内容的人。',
+    gone: '此分享或其发送者已不存在。',
+    tooMany: '您的列表已满。请先移除一项。',
   },
 };

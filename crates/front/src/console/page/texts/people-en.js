@@ -30,7 +30,7 @@ export default {
     enableUser: 'Enable user',
     disabled: 'The user is disabled: its access keys and its password do not work.',
     deleteUser: 'Delete user',
-    deleteUserHint: 'The access keys and the password stop working at once. The home folder stays.',
+    deleteUserHint: 'The access keys and the password stop working at once. The home folder stays, but its shares end. To keep them, first run “holdall user hand-over”.',
     deleteGroup: 'Delete group',
     deleteGroupHint: 'A group can be deleted when it has no users and no policies.',
     deletePolicy: 'Delete policy',

@@ -27,7 +27,7 @@ export default {
     enableUser: '启用用户',
     disabled: '该用户已停用：访问密钥和密码无法使用。',
     deleteUser: '删除用户',
-    deleteUserHint: '访问密钥和密码将立即失效。个人文件夹会保留。',
+    deleteUserHint: '访问密钥和密码将立即失效。个人文件夹会保留，但其中的分享将失效。如需保留分享，请先运行“holdall user hand-over”。',
     deleteGroup: '删除用户组',
     deleteGroupHint: '用户组中没有用户和策略时才能删除。',
     deletePolicy: '删除策略',

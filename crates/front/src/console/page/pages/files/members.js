@@ -7,7 +7,7 @@ import { t } from '../../text.js';
 import { Choice, explained, Field, Form, Icon, Trouble, useLoad } from '../../ui.js';
 import { fileCall } from './calls.js';
 
-/** @typedef {{ id: string, name: string, display_name: string | null, is_group: boolean, ended: boolean, access: import('../../places.js').Access }} Member */
+/** @typedef {{ id: string, name: string, display_name: string | null, is_group: boolean, ended: boolean, pending: boolean, access: import('../../places.js').Access }} Member */
 
 /** @returns {[string, string][]} */
 const accessOptions = () => ['read', 'change'].map(access => [access, t(`places.access_${access}`)]);
@@ -23,8 +23,8 @@ export function Members({ bucket, path: key, isTeam }) {
     filesChanged();
   };
   /** @param {Member} member */
-  const row = ({ id, name, display_name, is_group, ended, access }) => html`<li key=${id}>
-    <${Icon} name=${is_group ? 'people' : 'user'} /><span class="grow">${personName(name, display_name)}${is_group && html` <small>${t('members.group')}</small>`}${ended && html` <span class="badge">${t('sharing.ended')}</span>`}</span>
+  const row = ({ id, name, display_name, is_group, ended, pending, access }) => html`<li key=${id}>
+    <${Icon} name=${is_group ? 'people' : 'user'} /><span class="grow">${personName(name, display_name)}${is_group && html` <small>${t('members.group')}</small>`}${(ended || pending) && html` <span class="badge">${t(ended ? 'sharing.ended' : 'members.pending')}</span>`}</span>
     <select aria-label=${t('members.accessOf', { name })} onChange=${(/** @type {any} */ event) => change('PUT', { name, is_group, access: event.target.value }).catch(setFailure)}>
       ${accessOptions().map(([value, text]) => html`<option value=${value} selected=${value === access}>${text}</option>`)}
     </select>

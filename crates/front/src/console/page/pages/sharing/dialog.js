@@ -58,7 +58,7 @@ export function ShareDialog({ bucket, path, close }) {
   const [way, setWay] = useState('byLink');
   const [shown, show] = useState(/** @type {{ link: ShareLink, code?: string } | null} */ (null));
   // Only the own files can be shared with people.
-  const hasWays = topOf(bucket, path).kind === 'home' && !shown;
+  const hasWays = topOf(bucket, path).isOwn && !shown;
   return html`<${Dialog} title=${t('sharing.shareTitle', { name: titleOf(bucket, path) })} onClose=${close}>
     ${hasWays && html`<div class="ways">
       ${['byLink', 'withPeople'].map(name => html`<button aria-pressed=${way === name} onClick=${() => setWay(name)}>${t(`sharing.${name}`)}</button>`)}
