@@ -77,7 +77,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
         ],
     ),
     ("hdfs_native", &["store/remote/hdfs.rs"]),
-    ("libloading", &["sys/rados.rs"]),
+    ("libloading", &["sys/office.rs", "sys/rados.rs"]),
     ("process::exit", &["sys/exit.rs"]),
     ("rand", &["sys/entropy.rs"]),
     // The benchmark client sets socket options and reads the CPU time of other processes.

@@ -20,10 +20,12 @@ mod metrics_protection;
 mod metrics_recovery;
 pub mod metrics_traffic;
 pub mod network;
+pub mod office;
 pub mod os;
 pub mod parent;
 pub mod peer;
 pub mod rados;
+pub mod scratch;
 pub mod service_manager;
 #[cfg(debug_assertions)]
 pub mod source_tree;

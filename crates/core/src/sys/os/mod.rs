@@ -15,6 +15,7 @@ use portable as system;
 use portable as sandbox;
 
 pub use sandbox::check_sandbox;
+pub(super) use sandbox::enter_sandbox;
 pub use sandbox::exec_in_sandbox;
 pub use sandbox::memory_file;
 pub(super) use system::DIRECT_IO;

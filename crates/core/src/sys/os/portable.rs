@@ -93,3 +93,8 @@ pub fn exec_in_sandbox(
 ) -> io::Result<std::convert::Infallible> {
     Err(io::ErrorKind::Unsupported.into())
 }
+
+/// Fails, because there is no sandbox.
+pub fn enter_sandbox(_: &[&std::path::Path], _: &std::path::Path, _: u64, _: u64) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
+}

@@ -21,6 +21,7 @@ use landlock::RulesetError;
 use rustix::fs::MemfdFlags;
 use rustix::process::Resource;
 use rustix::process::Rlimit;
+use rustix::process::Signal;
 use seccompiler::BpfProgram;
 use seccompiler::SeccompAction;
 use seccompiler::SeccompCmpArgLen;
@@ -97,6 +98,39 @@ const CALLS: &[libc::c_long] = &[
     libc::SYS_writev,
 ];
 
+/// Further calls of a process with a scratch directory. Landlock decides about those that change a path.
+const SCRATCH_CALLS: &[libc::c_long] = &[
+    libc::SYS_eventfd2,
+    libc::SYS_faccessat2,
+    libc::SYS_fdatasync,
+    libc::SYS_fstatfs,
+    libc::SYS_fsync,
+    libc::SYS_ftruncate,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_lstat,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_mkdir,
+    libc::SYS_mkdirat,
+    libc::SYS_pipe2,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_poll,
+    libc::SYS_ppoll,
+    libc::SYS_pwrite64,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_readlink,
+    libc::SYS_readlinkat,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_rename,
+    libc::SYS_renameat,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_rmdir,
+    libc::SYS_statfs,
+    libc::SYS_umask,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_unlink,
+    libc::SYS_unlinkat,
+];
+
 /// Returns an empty file without a name, in memory. Its holes take no space.
 pub fn memory_file() -> io::Result<File> {
     Ok(rustix::fs::memfd_create("input", MemfdFlags::CLOEXEC)?.into())
@@ -104,59 +138,81 @@ pub fn memory_file() -> io::Result<File> {
 
 /// Tries the sandbox on a new thread. The error names the part that the kernel lacks or denies.
 pub fn check_sandbox() -> io::Result<()> {
-    let thread = std::thread::Builder::new().spawn(|| restrict_this_thread(None))?;
+    let thread = std::thread::Builder::new().spawn(|| restrict_this_thread(&[], None))?;
     thread.join().map_err(|_| io::ErrorKind::Other)?
 }
 
 /// Replaces this process by a program that can only read libraries and use its standard streams. It cannot open sockets, start
 /// processes, send signals or raise its limits. Without the complete sandbox, the program does not start.
 pub fn exec_in_sandbox(command: &mut Command, memory_bytes: u64, cpu_seconds: u64) -> io::Result<Infallible> {
-    close_inherited_files()?;
+    close_inherited_files(libc::CLOSE_RANGE_CLOEXEC)?;
+    set_limits(memory_bytes, cpu_seconds, STACK_BYTES, 0)?;
+    restrict_this_thread(&[Path::new(command.get_program())], None)?;
+    Err(command.exec())
+}
+
+/// Puts this process into the same sandbox, for a library. It can also read `readable`, and change the files in `scratch`.
+/// The process must have one thread, and must own no open file.
+pub fn enter_sandbox(
+    readable: &[&Path],
+    scratch: &Path,
+    memory_bytes: u64,
+    cpu_seconds: u64,
+) -> io::Result<()> {
+    close_inherited_files(0)?;
+    // Only the parent watches the time and the size of the directory.
+    rustix::process::set_parent_process_death_signal(Some(Signal::KILL))?;
+    set_limits(memory_bytes, cpu_seconds, 4 * STACK_BYTES, memory_bytes)?;
+    restrict_this_thread(readable, Some(scratch))
+}
+
+fn set_limits(memory_bytes: u64, cpu_seconds: u64, stack_bytes: u64, file_bytes: u64) -> io::Result<()> {
     for (resource, limit) in [
         (Resource::Data, memory_bytes),
         (Resource::As, memory_bytes + MAPPED_BYTES),
-        (Resource::Stack, STACK_BYTES),
+        (Resource::Stack, stack_bytes),
         (Resource::Cpu, cpu_seconds),
-        (Resource::Fsize, 0),
+        (Resource::Fsize, file_bytes),
         // Unlike 0, this also forbids a dump into a pipe.
         (Resource::Core, 1),
     ] {
         let limit = Some(rustix::process::getrlimit(resource).maximum.map_or(limit, |old| old.min(limit)));
         super::set_limit(resource, Rlimit { current: limit, maximum: limit })?;
     }
-    restrict_this_thread(Some(Path::new(command.get_program())))?;
-    Err(command.exec())
+    Ok(())
 }
 
-/// Makes `exec` close all but the standard streams. Landlock does not apply to files that are already open.
+/// Closes all but the standard streams, or with a flag makes `exec` do so. Landlock does not apply to files that are already open.
 #[expect(unsafe_code, reason = "rustix lacks close_range")]
-fn close_inherited_files() -> io::Result<()> {
-    // SAFETY: The call takes no pointers and only sets a flag, so all descriptors stay valid.
-    match unsafe { libc::syscall(libc::SYS_close_range, 3, u32::MAX, libc::CLOSE_RANGE_CLOEXEC) } {
+fn close_inherited_files(flags: libc::c_uint) -> io::Result<()> {
+    // SAFETY: The call takes no pointers. Either it only sets a flag, or no value owns one of the descriptors.
+    match unsafe { libc::syscall(libc::SYS_close_range, 3, u32::MAX, flags) } {
         0 => Ok(()),
         _ => Err(io::Error::last_os_error()),
     }
 }
 
-fn restrict_this_thread(program: Option<&Path>) -> io::Result<()> {
+fn restrict_this_thread(readable: &[&Path], scratch: Option<&Path>) -> io::Result<()> {
     let lacks = |part| io::Error::new(io::ErrorKind::Unsupported, format!("{part} is not available"));
-    hide_files(program).map_err(|_| lacks("Landlock"))?;
-    filter_calls().map_err(|_| lacks("seccomp"))
+    hide_files(readable, scratch).map_err(|_| lacks("Landlock"))?;
+    filter_calls(scratch.is_some()).map_err(|_| lacks("seccomp"))
 }
 
 /// The first version of Landlock is enough, because the filter denies all that later versions add.
-fn hide_files(program: Option<&Path>) -> Result<(), RulesetError> {
-    let readable = LIBRARIES.iter().map(Path::new).chain(program);
+fn hide_files(readable: &[&Path], scratch: Option<&Path>) -> Result<(), RulesetError> {
+    let readable = LIBRARIES.iter().map(Path::new).chain(readable.iter().copied());
+    let changes = landlock::make_bitflags!(AccessFs::{ReadFile | ReadDir | WriteFile | MakeReg | MakeDir | RemoveFile | RemoveDir});
     Ruleset::default()
         .set_compatibility(CompatLevel::HardRequirement)
         .handle_access(AccessFs::from_all(ABI::V1))?
         .create()?
         .add_rules(landlock::path_beneath_rules(readable, AccessFs::from_read(ABI::V1)))?
+        .add_rules(landlock::path_beneath_rules(scratch, changes))?
         .restrict_self()
         .map(drop)
 }
 
-fn filter_calls() -> Result<(), seccompiler::Error> {
+fn filter_calls(has_scratch: bool) -> Result<(), seccompiler::Error> {
     use SeccompCmpArgLen::Dword;
     use SeccompCmpArgLen::Qword;
     let mut rules: BTreeMap<_, _> = CALLS.iter().map(|&call| (call, Vec::new())).collect();
@@ -172,6 +228,15 @@ fn filter_calls() -> Result<(), seccompiler::Error> {
     ] {
         let condition = SeccompCondition::new(argument, length, comparison, value as u64)?;
         rules.insert(call, vec![SeccompRule::new(vec![condition])?]);
+    }
+    if has_scratch {
+        rules.extend(SCRATCH_CALLS.iter().map(|&call| (call, Vec::new())));
+        // In the other modes, Landlock would let `O_TRUNC` empty a file that can only be read.
+        for mode in [libc::O_WRONLY, libc::O_RDWR] {
+            let condition =
+                SeccompCondition::new(2, Dword, SeccompCmpOp::MaskedEq(libc::O_ACCMODE as u64), mode as u64)?;
+            rules.entry(libc::SYS_openat).or_default().push(SeccompRule::new(vec![condition])?);
+        }
     }
     // With this error, libraries fall back to older calls, such as from clone3 to clone.
     let refusal = SeccompAction::Errno(libc::ENOSYS as u32);
