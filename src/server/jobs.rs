@@ -37,6 +37,7 @@ use holdall_jobs::jobs::UsageHistoryJob;
 use holdall_jobs::jobs::archive_scrub::ArchiveScrubJob;
 use holdall_jobs::jobs::backup::BackupJob;
 use holdall_jobs::jobs::files::FileTaskJob;
+use holdall_jobs::jobs::previews::PreviewJob;
 use holdall_jobs::jobs::rescue::RescueJob;
 use holdall_jobs::jobs::restore::RestoreJob;
 use holdall_jobs::jobs::site::OnPrimary;
@@ -83,6 +84,7 @@ pub(super) fn start(
             on_primary(Box::new(inventories)),
             on_primary(Box::new(LifecycleJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock)))),
             Box::new(UsageHistoryJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
+            Box::new(PreviewJob::new(Arc::clone(&store_for_jobs))),
             check(Dependency::Vault),
             check(Dependency::IdentityProviders),
             Box::new(OrphanSweepJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock), sweep)),

@@ -15,6 +15,7 @@ mod old_server;
 #[allow(clippy::disallowed_methods, reason = "the certificates of these tests are files")]
 mod outgoing;
 mod part_store;
+mod previews;
 mod released;
 #[path = "../rig/mod.rs"]
 #[allow(clippy::disallowed_methods, reason = "the test rig simulates a disk that loses files")]

@@ -20,6 +20,7 @@ mod inventory;
 pub mod lifecycle;
 mod metadata;
 mod migrate;
+pub mod previews;
 mod read_protection;
 mod rebalance;
 mod recheck;

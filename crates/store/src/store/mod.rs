@@ -45,6 +45,7 @@ mod ids;
 pub(crate) mod jobs;
 mod late_write;
 pub(crate) mod objects;
+pub mod previews;
 mod public_acls;
 pub mod receipts;
 mod reconcile;

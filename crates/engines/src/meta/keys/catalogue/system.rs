@@ -66,6 +66,11 @@ system_rows! {
     FilesUpgraded       "files-upgraded"           Empty             Deployment   Nothing Copied  Copied  Local   Stays  No    [];
     Upgraded14          "upgraded-14"              Empty             Deployment   Nothing Copied  Copied  Copied  Stays  No    [];
 
+    // Previews. They sort behind all rows that change often, so compactions of those do not rewrite them.
+    Preview             "viewer/preview/"          StoredPreview     Deployment   Nothing Local   Local   Local   Stays  No    [];
+    PreviewChunk        "viewer/chunk/"            PreviewChunk      Deployment   Nothing Local   Local   Local   Stays  No    [];
+    PreviewTotal        "viewer/total"             PreviewTotal      Deployment   Nothing Local   Local   Local   Stays  No    [];
+
     // Events and replication.
     EventTarget         "event-target/"            AddedEventTarget  Deployment   Nothing Copied  Copied  Copied  Goes   Setup [];
     RefusedEvent        "event-refused/"           RefusedEvent      Deployment   Nothing Copied  Copied  Local   Stays  No    ["event-target/"];

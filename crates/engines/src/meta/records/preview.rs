@@ -1,0 +1,37 @@
+//! Records of stored previews.
+
+use serde::Deserialize;
+use serde::Serialize;
+
+use super::Record;
+use crate::base::Timestamp;
+use crate::meta::RowKey;
+
+/// The description of a preview.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StoredPreview {
+    /// The row of the version that it shows.
+    pub source: RowKey,
+    /// Digest of the fields of that version which change with its content.
+    pub fingerprint: String,
+    /// Length of all chunks. 0 if the file has no preview.
+    pub bytes: u32,
+    /// Derives the key of the chunks from the data key of the version, if it has one.
+    pub salt: [u8; 16],
+    /// `None` if it stays as long as its version.
+    pub expires: Option<Timestamp>,
+}
+
+impl Record for StoredPreview {}
+
+/// A part of the content of a preview.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PreviewChunk(pub Vec<u8>);
+
+impl Record for PreviewChunk {}
+
+/// The bytes that all previews count for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PreviewTotal(pub u64);
+
+impl Record for PreviewTotal {}
