@@ -195,6 +195,8 @@ def console_paths() -> Cases:
         ],
         "/-/logo": plain_cases(lambda _: page("/-/logo"), body),
         "/-/thumbnail": [Case("10 MiB that are no picture", thumbnail(lambda s: s.medium)), Case("256 MiB", thumbnail(lambda s: s.large))],
+        "/-/earlier/": [Case("unknown version", lambda s: Request(
+            "GET", "/-/earlier/", [("bucket", s.home), ("key", s.large), ("earlier", "i" * KIB)], listener=Listener.CONSOLE))],
         "/-/s/": [
             *plain_cases(lambda s: page(f"/-/s/{s.upload_link['token']}", user_agent="curl/8"), body),
             Case("10 MiB", link("medium"), must_succeed=True, is_public=True),

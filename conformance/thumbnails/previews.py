@@ -1,14 +1,19 @@
-"""Thumbnails from the real child processes, with and without libvips, ffmpeg and their sandbox. The checks make all their files."""
+"""Thumbnails from the real child processes, with and without libvips, ffmpeg, LibreOffice and their sandbox. The checks make all their files."""
 
+import base64
 import contextlib
+import http.client
 import json
 import os
 import pathlib
+import re
 import select
 import shutil
 import socket
 import subprocess
 import tempfile
+import time
+import zipfile
 from collections.abc import Callable
 from collections.abc import Iterator
 
@@ -34,8 +39,9 @@ class Gallery:
     def __init__(self, folder: pathlib.Path):
         self.folder = folder
         self.server = holdall.Server(holdall.binary(), [str(folder / "data")], str(folder / "log"))
-        self.console_port = holdall.free_port()
-        self.server.settings = {"HOLDALL_CONSOLE_ADDRESS": f"127.0.0.1:{self.console_port}", "PATH": f"{folder}:{os.environ['PATH']}"}
+        self.console_port, self.webdav_port = holdall.free_port(), holdall.free_port()
+        self.server.settings = {"HOLDALL_CONSOLE_ADDRESS": f"127.0.0.1:{self.console_port}", "PATH": f"{folder}:{os.environ['PATH']}",
+                                "HOLDALL_WEBDAV_ADDRESS": f"127.0.0.1:{self.webdav_port}"}
 
     def shell(self, line: str) -> bytes:
         return subprocess.run(["sh", "-ec", line], cwd=self.folder, stdout=subprocess.PIPE, check=True, timeout=300).stdout
@@ -45,9 +51,9 @@ class Gallery:
         (self.folder / "dot.ppm").write_bytes(b"P6\n1 1\n255\n" + bytes(BROWN))
         self.shell(f"vips zoom dot.ppm '{name}' {width} {height}")
 
-    def put(self, key: str, content: bytes) -> None:
+    def put(self, key: str, content: bytes, headers: dict[str, str] | None = None) -> None:
         client = Client(self.server.port, holdall.ACCESS_KEY, holdall.SECRET_KEY)
-        equal(client.request("PUT", f"/photos/{key}", None, content)[0], 200, "the status of an upload")
+        equal(client.request("PUT", f"/photos/{key}", None, content, headers)[0], 200, "the status of an upload")
 
     def ask(self, key: str, size: str = "small") -> bytes | None:
         """Returns the thumbnail, if the file has one."""
@@ -69,12 +75,39 @@ class Gallery:
         equal((width, height), sides, f"the sides of {name}")
         true(all(abs(got - wanted) <= 10 for got, wanted in zip(pixel, colour, strict=True)), f"{name} is {pixel}, not {colour}")
 
-    def doctor(self) -> tuple[int, list[str]]:
-        """Returns the exit code and the advice."""
+    def command(self, *words: str) -> None:
+        """Runs a command of the operator."""
+        settings = {"HOLDALL_ACCESS_KEY": holdall.ACCESS_KEY, "HOLDALL_SECRET_KEY": holdall.SECRET_KEY,
+                    "HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{self.server.admin_port}"}
+        subprocess.run([self.server.program, *words], env=holdall.environment() | settings, stdout=subprocess.PIPE, check=True)
+
+    def holds(self, folder: str, content: bytes) -> bool:
+        """Returns whether a file below a folder has one of two pieces of the content. A block of the log can end within one."""
+        files = [path.read_bytes() for path in (self.folder / folder).rglob("*") if path.is_file()]
+        return any(piece in file for file in files for piece in (content[200:240], content[300:340]))
+
+    def office(self, arguments: str) -> None:
+        """Runs LibreOffice without a sandbox."""
+        if missing := [name for name in ("lowriter", "localc", "loimpress", "pdftotext") if not shutil.which(name)]:
+            raise checks.Skipped(f"needs {', '.join(missing)}")
+        self.shell(f"soffice -env:UserInstallation=file://{self.folder}/profile --headless {arguments}")
+
+    def read(self, name: str) -> tuple[str, int]:
+        """Returns the text of a document's preview, and the number of its pictures with a width of 77 pixels."""
+        pdf = self.thumbnail(name, "document")
+        true(pdf, f"{name} has no preview")
+        (self.folder / "answer.pdf").write_bytes(pdf or b"")
+        return self.content_of("answer.pdf")
+
+    def content_of(self, pdf: str) -> tuple[str, int]:
+        return self.shell(f"pdftotext {pdf} -").decode(), len(re.findall(rb"image +77 ", self.shell(f"pdfimages -list {pdf}")))
+
+    def doctor(self, subject: str = "thumbnails") -> tuple[int, list[str]]:
+        """Returns the exit code, and the advice about a subject."""
         command = [*self.server.wrapper, self.server.program, "doctor", "--json", *self.server.volumes,
                    "--address", f"127.0.0.1:{self.server.port}", "--admin-address", f"127.0.0.1:{self.server.admin_port}"]
         done = subprocess.run(command, env=holdall.environment() | self.server.settings, capture_output=True, check=False)
-        return done.returncode, json.loads(done.stdout)["advice"]
+        return done.returncode, [line for line in json.loads(done.stdout)["advice"] if line.startswith(subject)]
 
 
 @contextlib.contextmanager
@@ -193,6 +226,9 @@ def endless(_: None) -> None:
         equal(site.thumbnail("grey.mp4"), None)
         (site.folder / "ffmpeg").unlink()
         equal(site.ask("grey.mp4"), None, "the second answer")
+        site.server.kill()
+        site.server.start()
+        equal(site.ask("grey.mp4"), None, "the answer after a restart")
         true(site.thumbnail("grey.mp4"), "a new version is tried")
 
 
@@ -209,8 +245,133 @@ def missing_parts(_: None) -> None:
             equal([site.thumbnail("grey.heic"), site.thumbnail("grey.mp4")], [None, None])
             code, advice = site.doctor()
             equal([words in line for line in advice], [True, True], str(advice))
+            equal(site.thumbnail("sample.odt", "document"), None)
+            equal([words in line for line in site.doctor("previews")[1]], [True] * 3, "the advice for documents")
             site.server.wrapper = []
             equal(code, site.doctor()[0], "the exit code")
+            site.server.kill()
+            site.server.start()
+            true(site.ask("grey.heic"), "the lack of a program is not stored")
+
+
+@check("previews survive a kill, are encrypted like their files, and are in no backup")
+def stored(_: None) -> None:
+    with gallery() as site:
+        site.put("secret", (SAMPLES / "grey.mp4").read_bytes(), {"x-amz-server-side-encryption": "AES256"})
+        first = site.ask("secret") or b""
+        true(first and not site.holds("data", first), "the preview of an encrypted file")
+        equal(site.thumbnail("grey.mp4"), first)
+        true(site.holds("data", first), "the preview of a plain file")
+        site.server.kill()
+        site.server.settings["PATH"] = ""
+        site.server.start()
+        equal([site.ask("secret"), site.ask("grey.mp4")], [first, first], "the previews without ffmpeg")
+        site.command("backup", "create", str(site.folder / "backup"))
+        site.server.kill()
+        site.server.volumes = [str(site.folder / "restored")]
+        site.command("backup", "restore", str(site.folder / "backup"), *site.server.volumes)
+        site.server.start()
+        equal(site.ask("grey.mp4"), None, "the preview after a restore")
+
+
+@check("the operator lets the server try bad files again")
+def retry(_: None) -> None:
+    with gallery() as site:
+        site.shell("cp /bin/false ffmpeg")
+        equal(site.thumbnail("grey.mp4"), None)
+        (site.folder / "ffmpeg").unlink()
+        equal(site.ask("grey.mp4"), None)
+        site.command("job", "start", "previews")
+        while not site.ask("grey.mp4"):
+            time.sleep(0.1)
+
+
+@check("HEIC and TIFF have a full size")
+def full_size(_: None) -> None:
+    with gallery() as site:
+        for name, sides, full in (("a.heic", (4032, 3024), (4032, 3024)), ("a.tif", (6000, 3000), (4096, 2048))):
+            site.draw(name, *sides)
+            site.expect(name, full, size="full")
+
+
+@check("the apps of Nextcloud get previews by path and by number")
+def apps(_: None) -> None:
+    with gallery() as site:
+        def send(path: str, method: str = "GET", body: str = "", secret: str = holdall.SECRET_KEY) -> tuple[int, bytes]:
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", site.webdav_port)) as connection:
+                password = base64.b64encode(f"{holdall.ACCESS_KEY}:{secret}".encode()).decode()
+                connection.request(method, path, body, {"authorization": f"Basic {password}", "depth": "1"})
+                reply = connection.getresponse()
+                return reply.status, reply.read()
+
+        site.draw("a.jpg")
+        site.put("a/海 1.JPG", (site.folder / "a.jpg").read_bytes())
+        site.put("a/note.txt", b"note")
+        wanted = '<fileid xmlns="http://owncloud.org/ns"/><has-preview xmlns="http://nextcloud.org/ns"/>'
+        listing = send("/remote.php/webdav/photos/a", "PROPFIND", f'<propfind xmlns="DAV:"><prop>{wanted}</prop></propfind>')[1]
+        [number] = re.findall(r"(\d+)</oc:fileid><nc:has-preview>true", listing.decode())
+        path = "photos/a/%E6%B5%B7%201.JPG"
+        for side, size in ((256, "small"), (1024, "large")):
+            for address in (f"core/preview.png?file=/{path}&x={side}&y={side}&a=1", f"apps/files/api/v1/thumbnail/{side}/{side}/{path}",
+                            f"core/preview?fileId={number}&x={side}&y={side}"):
+                true(send(f"/index.php/{address}") == (200, site.ask("a/海 1.JPG", size)), address)
+                equal(send(f"/index.php/{address}", secret="wrong")[0], 401)
+        for query, status in (("?fileId=1", 404), ("?fileId=x", 400), (".png", 404), (".png?file=photos/a/note.txt", 404),
+                              (".png?file=photos/../a", 400), (f"?fileId={number}&x=wide", 400)):
+            equal(send(f"/index.php/core/preview{query}")[0], status, query)
+
+
+@check("documents of each format have a preview, and damaged ones have none")
+def documents(_: None) -> None:
+    with gallery() as site:
+        for first, *others in (("odt", "docx", "doc", "rtf"), ("ods", "xlsx", "xls"), ("odp", "pptx", "ppt")):
+            for ending in others:
+                site.office(f"--convert-to {ending} sample.{first}")
+            for ending in (first, *others):
+                true("Sample" in site.read(f"sample.{ending}")[0], f"the text of {ending}")
+        site.shell("head -c 2000 sample.docx > cut.docx")
+        equal([site.thumbnail("cut.docx", "document"), site.thumbnail("grey.heic", "document"), site.thumbnail("sample.odt")], [None] * 3)
+        equal(site.doctor("previews")[1], [], "the advice")
+
+
+@check("a document gets no other file and no server into its preview")
+def linked_documents(_: None) -> None:
+    with gallery() as site, socket.create_server(("127.0.0.1", 0)) as listener:
+        site.draw("secret.png", 77, 77)
+        site.shell("echo Confidential > secret.txt")
+        for name, base in (("file.odt", f"file://{site.folder}"), ("http.odt", f"http://127.0.0.1:{listener.getsockname()[1]}")):
+            links = (f'<draw:frame svg:width="3cm" svg:height="3cm"><draw:image xlink:href="{base}/secret.png"/></draw:frame></text:p>'
+                     f'<text:section text:name="a"><text:section-source xlink:href="{base}/secret.txt"/><text:p/></text:section>')
+            with zipfile.ZipFile(SAMPLES / "sample.odt") as sample, zipfile.ZipFile(site.folder / name, "w") as linked:
+                for member in sample.namelist():
+                    linked.writestr(member, sample.read(member).replace(b"</text:p>", links.encode()))
+        site.office("--convert-to pdf file.odt")
+        equal(site.content_of("file.pdf")[1], 1, "the pictures without a sandbox")
+        for name in ("file.odt", "http.odt"):
+            text, pictures = site.read(name)
+            equal(("Sample" in text, "Confidential" in text, pictures), (True, False, 0), name)
+        equal(select.select([listener], [], [], 0)[0], [], "the connections")
+
+
+@check("the library of LibreOffice can change only its scratch directory, which is bounded and deleted")
+def office_sandbox(_: None) -> None:
+    with gallery() as site, socket.create_server(("127.0.0.1", 0)) as listener:
+        site.shell("mkdir program; echo text > program/soffice; ln -s program/soffice")
+        secret, readable = f'"{site.folder}/grey.heic"', f'"{site.folder}/program/soffice"'
+
+        def answer(attempt: str) -> list[str]:
+            site.shell(f"cc -shared -fPIC -o program/libmergedlo.so '-DATTEMPT={attempt}' '{HERE}/curious_office.c'")
+            return (site.thumbnail("sample.odt", "document") or b"").decode().split()
+
+        outcome, scratch, _end = answer(f'open("new", O_CREAT | O_RDWR, 0600) >= 0 && open({readable}, O_RDONLY) >= 0')
+        equal((outcome, os.path.exists(scratch)), ("1", False))
+        for attempt in (f"open({secret}, O_RDONLY) >= 0", f"open({readable}, O_WRONLY) >= 0", f"open({readable}, O_TRUNC) >= 0",
+                        f"!unlink({secret})", f'!rename({secret}, "new")', f'!link({secret}, "new")', f"!chmod({secret}, 0600)",
+                        f'!mkdir("{site.folder}/new", 0700)', f"reaches(SOCK_STREAM, {listener.getsockname()[1]})",
+                        "socket(AF_UNIX, SOCK_STREAM, 0) >= 0", "forks()", f"!kill({site.server.process.pid}, 0)",
+                        "mmap(0, 800 << 20, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) != MAP_FAILED"):
+            equal(answer(attempt)[:1], ["0"], attempt)
+        equal(answer("fills()"), [])
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 //! Compares the servers with the model.
 
+use holdall::auth::sign::encoded;
 use holdall::server::check;
 use serde_json::Value;
 
@@ -227,6 +228,17 @@ impl World<'_> {
             ensure(if access == Access::None { is_refused(status) } else { status == 200 }, || {
                 format!("{user} gets {status} for a listing of {name}, with the access {access:?}")
             })?;
+            // The objects are no pictures. The stored preview says so, but only to those who may read them.
+            if let Some(key) =
+                KEYS.into_iter().find(|key| bucket.objects.get(key).is_some_and(|object| !object.is_cold))
+            {
+                let path = format!("/-/thumbnail?bucket={name}&key={}&size=small", encoded(key));
+                let reply = client.at(site.running().console_address.unwrap()).get(&path);
+                ensure(
+                    reply.status < 500 && reply.text().contains("is no picture") == (access != Access::None),
+                    || format!("{user} gets {:.200} for {path}, with the access {access:?}", reply.text()),
+                )?;
+            }
             if accepts_writes {
                 let status = client
                     .request("PUT", &format!("/{name}/absent"))

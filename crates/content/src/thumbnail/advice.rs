@@ -18,33 +18,47 @@ const SAMPLES: [(&str, &str, &[u8]); 2] = [
     ("films", "ffmpeg", include_bytes!("samples/grey.mp4")),
 ];
 
+/// The same for the parts of LibreOffice. Debian's packages `-nogui` lack files that its library needs.
+const DOCUMENTS: [(&str, &str, &[u8]); 3] = [
+    ("text documents", "LibreOffice (Debian: libreoffice-writer)", include_bytes!("samples/sample.odt")),
+    ("spreadsheets", "LibreOffice (Debian: libreoffice-calc)", include_bytes!("samples/sample.ods")),
+    ("presentations", "LibreOffice (Debian: libreoffice-impress)", include_bytes!("samples/sample.odp")),
+];
+
 /// Memory for a sample in bytes: that of a child on a machine with 1 GiB.
 const MEMORY_BYTES: u64 = 256 << 20;
 
 /// Returns a line for each program that does not work. The running program must have [`child::SUBCOMMAND`].
 pub async fn advice() -> Vec<String> {
     let mut lines = Vec::new();
-    for (formats, software, sample) in SAMPLES {
+    let pictures = SAMPLES.map(|sample| (sample, ThumbnailSize::Small, "thumbnails"));
+    let documents = DOCUMENTS.map(|sample| (sample, ThumbnailSize::Document, "previews"));
+    for ((formats, software, sample), size, name) in pictures.into_iter().chain(documents) {
         let from = |offset: u64| stream::iter([Ok(Bytes::from_static(&sample[offset as usize..]))]);
-        let (size, file_bytes) = (ThumbnailSize::Small, sample.len() as u64);
-        let task = ThumbnailTask { size, file_bytes, memory_bytes: MEMORY_BYTES, program: None };
+        let file_bytes = sample.len() as u64;
+        let task =
+            ThumbnailTask { size, file_bytes, memory_bytes: MEMORY_BYTES, program: None, scratch: None };
         if let Err(error) = child::make(from(0), async |offset| Ok(from(offset)), task).await {
-            lines.push(format!("thumbnails of {formats}: {}", explained(&error, software)));
+            lines.push(format!("{name} of {formats}: {}", explained(&error, software, size)));
         }
     }
     lines
 }
 
-fn explained(error: &ThumbnailError, software: &str) -> String {
+fn explained(error: &ThumbnailError, software: &str, size: ThumbnailSize) -> String {
     match error {
         ThumbnailError::NoProgram(_) => format!("{error}; install {software}, and restart the server"),
         ThumbnailError::NoSandbox(_) => {
             format!("{error}; use Linux 5.13 or later, with Landlock and seccomp allowed")
         }
+        ThumbnailError::NoScratch(_) => error.to_string(),
+        ThumbnailError::BadFile if size == ThumbnailSize::Document => {
+            format!("a sample fails; install {software}")
+        }
         ThumbnailError::BadFile => {
             format!("a sample fails; install {software} below /usr, with a decoder for HEVC")
         }
-        ThumbnailError::Storage(_) | ThumbnailError::Process(_) => {
+        ThumbnailError::Exhausted | ThumbnailError::Storage(_) | ThumbnailError::Process(_) => {
             format!("the child process fails: {error}")
         }
     }

@@ -1,6 +1,7 @@
 //! The server's side of the child processes that make a thumbnail.
 
 use std::io;
+use std::os::unix::process::ExitStatusExt as _;
 use std::process::Child;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -19,11 +20,14 @@ use super::FILE_BYTES_MAX;
 use super::ThumbnailSize;
 use super::program::Converter;
 use super::program::SIGNATURE_BYTES;
+use super::task::CONVERTED_BYTES_MAX;
 use super::task::ThumbnailTask;
 pub use super::task::serve;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::sys::confine;
+use crate::sys::scratch;
+use crate::sys::scratch::ScratchDirectory;
 use crate::sys::timer;
 
 /// Name of the hidden subcommand that calls [`serve`].
@@ -33,19 +37,35 @@ pub const SUBCOMMAND: &str = "thumbnail-child";
 const TIME_MAX: Duration = Duration::from_secs(60);
 
 /// Largest answer of a child in bytes.
-const ANSWER_BYTES_MAX: u64 = 8 << 20;
+const ANSWER_BYTES_MAX: u64 = 32 << 20;
 
-/// Largest PNG of a program in bytes: 2,048 by 2,048 pixels of 8 bytes, and their framing.
-const CONVERTED_BYTES_MAX: u64 = 33 << 20;
+/// Time between two measurements of a scratch directory.
+const WATCH_INTERVAL: Duration = Duration::from_millis(20);
+
+/// The number of SIGTERM, which a service manager sends to all processes of a server that it stops.
+const TERMINATION: i32 = 15;
 
 /// Memory of the machine in bytes.
 static MACHINE_BYTES: OnceLock<u64> = OnceLock::new();
+
+/// The result of an attempt to make a thumbnail.
+pub enum Rendering {
+    Made(Vec<u8>),
+    /// The file is damaged, has an unknown format or exceeds a limit.
+    BadFile,
+    /// This server lacks a program, the sandbox or resources. Another server, or this one after a restart, may succeed.
+    Unsupported,
+}
 
 /// A reason why there is no thumbnail.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ThumbnailError {
     #[error("the file is damaged, has an unknown format or exceeds a limit")]
     BadFile,
+    #[error("it has run out of time or of temporary space")]
+    Exhausted,
+    #[error("no directory can be created in {parent}: {0}", parent = scratch::PARENT)]
+    NoScratch(io::Error),
     #[error("the program {0} is not installed")]
     NoProgram(&'static str),
     #[error("programs run only in a sandbox, and {0}")]
@@ -59,6 +79,18 @@ pub(super) enum ThumbnailError {
 /// A child that ends when the request ends.
 struct RunningChild(Child);
 
+impl RunningChild {
+    /// Ends the child. Fails if a stop of the server has ended it before, which says nothing about its file.
+    fn finish(&mut self) -> io::Result<()> {
+        self.0.kill()?;
+        if self.0.wait()?.signal() == Some(TERMINATION) {
+            Err(io::ErrorKind::Interrupted.into())
+        } else {
+            Ok(())
+        }
+    }
+}
+
 impl Drop for RunningChild {
     fn drop(&mut self) {
         let _ = self.0.kill();
@@ -68,7 +100,7 @@ impl Drop for RunningChild {
 
 /// A child with its standard output.
 struct AnsweringChild {
-    _process: RunningChild,
+    process: RunningChild,
     output: BufReader<pipe::Receiver>,
 }
 
@@ -82,31 +114,35 @@ pub fn at_once() -> u32 {
     if MACHINE_BYTES.get().is_some_and(|&bytes| bytes < 3 << 30) { 1 } else { 2 }
 }
 
-/// Returns the thumbnail of a file, or `None` if another attempt would fail too. `reopen` returns the file from an offset on.
+/// Makes the thumbnail of a file. `reopen` returns the file from an offset on.
 pub async fn run<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     file: S,
     reopen: impl AsyncFnOnce(u64) -> Result<S, Error>,
     file_bytes: u64,
     size: ThumbnailSize,
-) -> Result<Option<Vec<u8>>, Error> {
+) -> Result<Rendering, Error> {
     let Some(&machine_bytes) = MACHINE_BYTES.get() else {
         // The program of the unit tests has no subcommands.
         #[cfg(any(test, feature = "testing"))]
         return Ok(super::render::render(
             &file.map(Result::unwrap_or_default).collect::<Vec<_>>().await.concat(),
             size,
-        ));
+        )
+        .map_or(Rendering::BadFile, Rendering::Made));
         #[cfg(not(any(test, feature = "testing")))]
         return Err(Error::with(ErrorCode::NotImplemented, "This program cannot make thumbnails."));
     };
     let memory_bytes = (machine_bytes / 4 / u64::from(at_once())).clamp(128 << 20, 768 << 20);
-    match make(file, reopen, ThumbnailTask { size, file_bytes, memory_bytes, program: None }).await {
-        Ok(jpeg) => Ok(Some(jpeg)),
-        Err(ThumbnailError::BadFile | ThumbnailError::NoProgram(_)) => Ok(None),
-        Err(error @ ThumbnailError::NoSandbox(_)) => {
+    match make(file, reopen, ThumbnailTask { size, file_bytes, memory_bytes, program: None, scratch: None })
+        .await
+    {
+        Ok(content) => Ok(Rendering::Made(content)),
+        Err(ThumbnailError::BadFile) => Ok(Rendering::BadFile),
+        Err(ThumbnailError::Exhausted | ThumbnailError::NoProgram(_)) => Ok(Rendering::Unsupported),
+        Err(error @ (ThumbnailError::NoSandbox(_) | ThumbnailError::NoScratch(_))) => {
             static WARNING: std::sync::Once = std::sync::Once::new();
-            WARNING.call_once(|| tracing::warn!(%error, "HEIC, AVIF, TIFF and films get no thumbnails"));
-            Ok(None)
+            WARNING.call_once(|| tracing::warn!(%error, "some formats get no previews"));
+            Ok(Rendering::Unsupported)
         }
         Err(ThumbnailError::Storage(error)) => Err(error),
         Err(ThumbnailError::Process(error)) => {
@@ -116,15 +152,33 @@ pub async fn run<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     }
 }
 
-/// Makes a thumbnail. Slow storage is no fault of the file, but a slow decoder is.
+/// Makes a thumbnail. After slow storage the client can try again, but not after a slow decoder.
 pub(super) async fn make<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     file: S,
     reopen: impl AsyncFnOnce(u64) -> Result<S, Error>,
     mut task: ThumbnailTask,
 ) -> Result<Vec<u8>, ThumbnailError> {
+    // It is deleted after the child has ended.
+    let scratch = (task.size == ThumbnailSize::Document)
+        .then(ScratchDirectory::create)
+        .transpose()
+        .map_err(ThumbnailError::NoScratch)?;
+    task.scratch = scratch.as_ref().map(|scratch| scratch.path().to_owned());
     let child =
         timer::timeout(TIME_MAX, deliver(file, reopen, &mut task)).await.map_err(io::Error::from)??;
-    timer::timeout(TIME_MAX, answer(child, task)).await.map_err(|_| ThumbnailError::BadFile)?
+    let bytes_max = task.scratch_bytes();
+    tokio::select! {
+        answered = timer::timeout(TIME_MAX, answer(child, task)) => answered.map_err(|_| ThumbnailError::Exhausted)?,
+        () = overflow(scratch.as_ref(), bytes_max) => Err(ThumbnailError::Exhausted),
+    }
+}
+
+/// Returns when a directory has grown too large.
+async fn overflow(scratch: Option<&ScratchDirectory>, bytes_max: u64) {
+    let Some(scratch) = scratch else { return std::future::pending().await };
+    while scratch.growth().is_ok_and(|bytes| bytes <= bytes_max) {
+        timer::sleep(WATCH_INTERVAL).await;
+    }
 }
 
 /// Selects the program of the task, and passes the file to a new child.
@@ -137,7 +191,11 @@ async fn deliver<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     while (head.len() as u64) < task.file_bytes.min(SIGNATURE_BYTES as u64) {
         head.extend_from_slice(&next_bytes(&mut file).await?);
     }
-    if let Some(converter) = Converter::for_file(&head) {
+    let converter = Converter::for_file(&head);
+    if (converter == Some(Converter::Office)) != (task.size == ThumbnailSize::Document) {
+        return Err(ThumbnailError::BadFile);
+    }
+    if let Some(converter) = converter {
         task.program =
             Some((converter, converter.find().ok_or(ThumbnailError::NoProgram(converter.name()))?));
     }
@@ -146,7 +204,15 @@ async fn deliver<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     }
     let (child, mut input) = start(task).await?;
     let gap = task.gap();
-    send(stream::iter([Ok(head.into())]).chain(file), gap.start, &mut input).await?;
+    match send(stream::iter([Ok(head.into())]).chain(file), gap.start, &mut input).await {
+        // The document does not fit into the scratch directory.
+        Err(ThumbnailError::Process(error))
+            if task.scratch.is_some() && error.kind() == io::ErrorKind::BrokenPipe =>
+        {
+            return Err(ThumbnailError::Exhausted);
+        }
+        sent => sent?,
+    }
     if !gap.is_empty() {
         let end = reopen(gap.end).await.map_err(ThumbnailError::Storage)?;
         send(end, task.file_bytes - gap.end, &mut input).await?;
@@ -191,18 +257,22 @@ async fn start(task: &ThumbnailTask) -> Result<(AnsweringChild, pipe::Sender), T
             return Err(ThumbnailError::NoSandbox(refusal));
         }
     }
-    Ok((AnsweringChild { _process: process, output }, input))
+    Ok((AnsweringChild { process, output }, input))
 }
 
-/// Waits for the JPEG. The output of a program goes through a second child, so only its pixels can reach a client.
+/// Waits for the thumbnail. The picture of a program goes through a second child, so only its pixels can reach a client.
 async fn answer(mut child: AnsweringChild, task: ThumbnailTask) -> Result<Vec<u8>, ThumbnailError> {
-    if task.program.is_some() {
+    let is_document = task.size == ThumbnailSize::Document;
+    if task.program.is_some() && !is_document {
         let (second, mut input) = start(&ThumbnailTask { file_bytes: 0, program: None, ..task }).await?;
         tokio::io::copy_buf(&mut (&mut child.output).take(CONVERTED_BYTES_MAX), &mut input).await?;
+        child.process.finish()?;
         child = second;
     }
-    let mut jpeg = Vec::new();
-    (&mut child.output).take(ANSWER_BYTES_MAX).read_to_end(&mut jpeg).await?;
-    // A child that has died at a limit has not written the marker that ends a JPEG.
-    jpeg.ends_with(&[0xff, 0xd9]).then_some(jpeg).ok_or(ThumbnailError::BadFile)
+    let mut content = Vec::new();
+    (&mut child.output).take(ANSWER_BYTES_MAX).read_to_end(&mut content).await?;
+    child.process.finish()?;
+    // A child that has died at a limit has not written the marker at the end.
+    let end: &[u8] = if is_document { b"%%EOF" } else { &[0xff, 0xd9] };
+    content.trim_ascii_end().ends_with(end).then_some(content).ok_or(ThumbnailError::BadFile)
 }

@@ -1,4 +1,4 @@
-//! The optional programs. Each converts a file on its standard input to a PNG of about the size of the thumbnail.
+//! The optional programs. libvips and ffmpeg convert a file on their standard input to a PNG of about the size of the thumbnail.
 
 use std::path::Path;
 use std::path::PathBuf;
@@ -17,6 +17,7 @@ pub(super) const SIGNATURE_BYTES: usize = 12;
 pub(super) enum Converter {
     Vips,
     Ffmpeg,
+    Office,
 }
 
 impl Converter {
@@ -28,6 +29,7 @@ impl Converter {
                 Some(Self::Vips)
             }
             (b"\x1a\x45\xdf\xa3", ..) | (_, b"ftyp" | b"moov" | b"mdat" | b"wide", _) => Some(Self::Ffmpeg),
+            (b"PK\x03\x04" | b"\xd0\xcf\x11\xe0" | b"{\\rt", ..) => Some(Self::Office),
             _ => None,
         }
     }
@@ -36,6 +38,7 @@ impl Converter {
         match self {
             Self::Vips => "vips",
             Self::Ffmpeg => "ffmpeg",
+            Self::Office => "soffice",
         }
     }
 
@@ -47,11 +50,12 @@ impl Converter {
             .find(|path| path.is_absolute() && path.is_file())
     }
 
-    /// Returns the command. It asks for one thread, because each takes memory.
-    pub(super) fn command(self, path: &Path, size: ThumbnailSize) -> Command {
+    /// Returns the command, or `None` for a library. It asks for one thread, because each takes memory.
+    pub(super) fn command(self, path: &Path, size: ThumbnailSize) -> Option<Command> {
         // Up to proportions of 2:1, the short side has the 320 pixels of a small thumbnail.
-        let side = if size == ThumbnailSize::Small { 640 } else { 2048 };
+        let side = if size == ThumbnailSize::Small { 640 } else { size.sides().1 };
         let arguments = match self {
+            Self::Office => return None,
             Self::Vips => format!(
                 "thumbnail_source [descriptor=0] .png[compression=0,strip] {side} --size down --export-profile srgb"
             ),
@@ -65,7 +69,7 @@ impl Converter {
         let switches = ["VIPS_BLOCK_UNTRUSTED", "VIPS_CONCURRENCY", "OMP_NUM_THREADS", "MALLOC_ARENA_MAX"];
         let mut command = Command::new(path);
         command.args(arguments.split(' ')).env_clear().envs(switches.map(|name| (name, "1")));
-        command
+        Some(command)
     }
 }
 

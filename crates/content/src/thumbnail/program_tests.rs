@@ -11,6 +11,7 @@ fn the_content_selects_the_program() {
         (b"#EXTM3U\n#EXTINF:1,\na.mp4", None),
         (b"ffconcat version 1.0", None),
         (b"<svg width='1'/>", None),
+        (include_bytes!("samples/sample.odt"), Some(Converter::Office)),
         (b"", None),
     ] {
         assert_eq!(Converter::for_file(start), expected, "{start:?}");

@@ -74,7 +74,7 @@ fn resized(picture: DynamicImage, (width, height): (u32, u32)) -> DynamicImage {
 
 /// Returns width and height of the thumbnail. It is never larger than the picture.
 pub(super) fn scaled((width, height): (u32, u32), size: ThumbnailSize) -> (u32, u32) {
-    let (short_max, long_max) = if size == ThumbnailSize::Small { (320.0, 960.0) } else { (2048.0, 2048.0) };
+    let (short_max, long_max) = (f64::from(size.sides().0), f64::from(size.sides().1));
     let scale =
         (short_max / f64::from(width.min(height))).min(long_max / f64::from(width.max(height))).min(1.0);
     let side = |pixels: u32| ((f64::from(pixels) * scale).round() as u32).max(1);

@@ -17,10 +17,21 @@ use super::ThumbnailSize;
 use super::program::Converter;
 use super::render::render;
 use crate::sys::confine;
+use crate::sys::exit;
+use crate::sys::office;
 use crate::sys::os;
 
 /// CPU time of a child in seconds.
 const CPU_SECONDS: u64 = 15;
+
+/// The same for a document, which can have hundreds of pages.
+const DOCUMENT_CPU_SECONDS: u64 = 45;
+
+/// Memory that the allocator and LibreOffice reserve for any document, in bytes: 64 MiB each. The limit counts it even if unused.
+const RESERVED_BYTES: u64 = 128 << 20;
+
+/// Largest PNG of a program in bytes: 4,096 by 4,096 pixels of 8 bytes, and their framing.
+pub(super) const CONVERTED_BYTES_MAX: u64 = 130 << 20;
 
 /// Bytes that are read at each end of a film. The first frame is at the start, and the index, with some MB for each hour, at
 /// either end.
@@ -35,6 +46,8 @@ pub(super) struct ThumbnailTask {
     pub(super) memory_bytes: u64,
     /// The program that replaces the child. The child first answers with a line: empty, or the reason why it has no sandbox.
     pub(super) program: Option<(Converter, PathBuf)>,
+    /// The only directory in which LibreOffice can write.
+    pub(super) scratch: Option<PathBuf>,
 }
 
 impl ThumbnailTask {
@@ -48,6 +61,11 @@ impl ThumbnailTask {
         }
     }
 
+    /// Returns the part of the memory that is for the scratch directory, in bytes.
+    pub(super) const fn scratch_bytes(&self) -> u64 {
+        self.memory_bytes / 4
+    }
+
     /// Returns the number of bytes that the child gets.
     pub(super) fn input_bytes(&self) -> u64 {
         self.file_bytes - (self.gap().end - self.gap().start)
@@ -59,14 +77,24 @@ pub fn serve(mut output: impl Write) -> io::Result<()> {
     let (mut input, mut line) = (io::stdin().lock(), String::new());
     input.read_line(&mut line)?;
     let task: ThumbnailTask = serde_json::from_str(&line)?;
-    let mut input = input.take(FILE_BYTES_MAX);
+    let mut input = input.take(CONVERTED_BYTES_MAX);
     if let Some((converter, path)) = &task.program {
-        let sandbox = os::check_sandbox();
+        let sandbox = os::check_sandbox()
+            .and_then(|()| if task.scratch.is_some() { office::check_executable_memory() } else { Ok(()) });
         writeln!(output, "{}", sandbox.as_ref().err().map(ToString::to_string).unwrap_or_default())?;
         output.flush().and(sandbox)?;
+        let Some(mut command) = converter.command(path, task.size) else {
+            // The threads of LibreOffice run until the process ends.
+            std::mem::forget(exit::StaticsGuard::default());
+            let scratch = task.scratch.as_ref().ok_or(io::ErrorKind::InvalidInput)?;
+            let memory_bytes = task.memory_bytes - task.scratch_bytes() + RESERVED_BYTES;
+            let mut pdf =
+                office::convert_in_sandbox(path, input, scratch, memory_bytes, DOCUMENT_CPU_SECONDS)?;
+            return io::copy(&mut pdf, &mut output).and_then(|_| output.flush());
+        };
         let file = filled(os::memory_file()?, input, task.gap())?;
         let memory_bytes = task.memory_bytes.saturating_sub(task.input_bytes());
-        match os::exec_in_sandbox(converter.command(path, task.size).stdin(file), memory_bytes, CPU_SECONDS)? {}
+        match os::exec_in_sandbox(command.stdin(file), memory_bytes, CPU_SECONDS)? {}
     }
     let mut file = Vec::with_capacity(task.file_bytes.min(FILE_BYTES_MAX) as usize);
     input.read_to_end(&mut file)?;

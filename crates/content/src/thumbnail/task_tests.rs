@@ -4,7 +4,8 @@ use super::*;
 fn only_long_films_lose_their_middle() {
     let input_bytes = |converter, file_bytes| {
         let program = Some((converter, PathBuf::new()));
-        ThumbnailTask { size: ThumbnailSize::Small, file_bytes, memory_bytes: 0, program }.input_bytes()
+        ThumbnailTask { size: ThumbnailSize::Small, file_bytes, memory_bytes: 0, program, scratch: None }
+            .input_bytes()
     };
     assert_eq!(input_bytes(Converter::Ffmpeg, 1 << 40), 32 << 20);
     assert_eq!(input_bytes(Converter::Ffmpeg, 20 << 20), 20 << 20);

@@ -3,12 +3,16 @@
 use std::fs;
 use std::io;
 use std::os::unix::fs::DirBuilderExt as _;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use super::clock::Clock as _;
+use super::clock::SystemClock;
 use super::entropy::SystemEntropy;
 use super::entropy::random_text;
+use crate::base::Timestamp;
 
 /// The file system in memory that Linux and its containers have.
 pub const PARENT: &str = "/dev/shm";
@@ -31,7 +35,13 @@ impl ScratchDirectory {
     /// Creates a directory, and deletes the abandoned ones.
     pub fn create() -> io::Result<Self> {
         for entry in fs::read_dir(PARENT)?.flatten() {
-            let age = || entry.metadata().ok()?.modified().ok()?.elapsed().ok();
+            let age = || {
+                Some(
+                    SystemClock
+                        .now()
+                        .since(Timestamp::from_secs(entry.metadata().ok()?.mtime().unsigned_abs())),
+                )
+            };
             if entry.file_name().to_string_lossy().starts_with(PREFIX) && age() > Some(ABANDONED) {
                 // It can belong to another user.
                 let _ = fs::remove_dir_all(entry.path());

@@ -53,7 +53,7 @@ pub(super) async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<
         ("POST", "delete") => change(call, &files, FileTaskKind::Delete).await?,
         ("POST", "restore") => change(call, &files, FileTaskKind::Restore).await?,
         ("GET", "tasks") => reply(&json!({ "tasks": files.tasks().await? })),
-        ("POST", "trash") => reply(&files.deleted(&subject()?.bucket).await?),
+        ("POST", "trash") => reply(&files.deleted(&subject()?.bucket, &subject()?.key).await?),
         ("GET", "teams") => reply(&json!({ "teams": files.teams().await? })),
         ("PUT", "teams") => reply(&json!({ "bucket": files.put_team(&call.document()?).await? })),
         (_, name @ ("offers" | "blocked")) => Box::pin(consent(call, method, name)).await?,

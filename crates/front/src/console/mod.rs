@@ -6,6 +6,7 @@
 //!   /-/s/TOKEN      a share link: the page for visitors, or the file itself (`share_download`)
 //!   /-/zip/…        folders as ZIP archives (`zip`)
 //!   /-/thumbnail    thumbnails (`thumbnails`)
+//!   /-/earlier/     earlier versions of files (`earlier_versions`)
 //!   /-/logo         the logo of the site (`site`)
 //!   /-/…            files of the page (`files`)
 //!   anything else   S3, IAM and STS (`pipeline`)
@@ -21,6 +22,7 @@
 mod account;
 mod administration;
 mod calls;
+mod earlier_versions;
 mod file_calls;
 mod files;
 mod people;
@@ -140,7 +142,9 @@ impl Console {
         let gateway = &self.pipeline.gateway;
         if let Some(name) = path.strip_prefix("/-/") {
             return match name.split_once('/') {
-                Some(("api" | "s" | "zip", _)) => exchange::serve(gateway, self, &head, payload).await,
+                Some(("api" | "earlier" | "s" | "zip", _)) => {
+                    exchange::serve(gateway, self, &head, payload).await
+                }
                 _ if path == thumbnails::PATH => exchange::serve(gateway, self, &head, payload).await,
                 _ if name == "logo" => self.site().logo(),
                 _ => files::file(name, &head),
@@ -169,6 +173,9 @@ impl FrontEnd for Console {
             Some(name) => calls::serve(self, request, name, body, log).await,
             None if request.path == thumbnails::PATH => {
                 Box::pin(thumbnails::answer(&self.pipeline.gateway, request, log)).await
+            }
+            None if request.path.starts_with(earlier_versions::PATH) => {
+                Box::pin(earlier_versions::answer(&self.pipeline.gateway, request, log)).await
             }
             None => zip::answer(&self.pipeline.gateway, request, log).await,
         }

@@ -50,7 +50,7 @@ entrances! {
     Console "Console" "console" "REST";
     /// The download of folders and files as a ZIP archive.
     Zip "Zip" "s3" "ZIP";
-    /// The thumbnail of a picture.
+    /// A preview or an earlier version of a file, for the viewer of the console.
     Thumbnail "Thumbnail" "s3" "THUMBNAIL";
     /// The download of a share link by a program such as curl.
     ShareLink "ShareLink" "s3" "REST";

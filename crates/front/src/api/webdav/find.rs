@@ -24,19 +24,23 @@ use crate::ops::files::drive::content::ANY_TYPE;
 use crate::ops::files::drive::entry::DriveEntry;
 use crate::ops::files::drive::entry::client_id;
 use crate::ops::files::drive::listing::DriveListing;
+use crate::ops::files::drive::numbers::file_number;
 use crate::s3::date;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::xml::namespaced::XmlName;
 use crate::s3::xml::namespaced::XmlTree;
 use crate::s3::xml::namespaced::escaped;
+use crate::thumbnail::is_picture_name;
 
 /// Nextcloud's client takes a later date, from February 2106 on, for damage and never downloads the file.
 const LAST_DATE_FOR_SYNC: Timestamp = Timestamp::from_secs(0xFFFF_FFFE);
 
-/// Namespace of the properties of sync clients.
+/// Namespaces of the properties of sync clients.
 const OWNCLOUD: &str = "http://owncloud.org/ns";
+const NEXTCLOUD: &str = "http://nextcloud.org/ns";
 
-pub(super) const START: &str = r#"<d:multistatus xmlns:d="DAV:" xmlns:oc="http://owncloud.org/ns">"#;
+pub(super) const START: &str =
+    r#"<d:multistatus xmlns:d="DAV:" xmlns:oc="http://owncloud.org/ns" xmlns:nc="http://nextcloud.org/ns">"#;
 
 pub(super) const END: &str = "</d:multistatus>";
 
@@ -47,7 +51,7 @@ pub(super) const NAMES_MAX: usize = 128;
 const PIECE_BYTES: usize = 32 << 10;
 
 /// The properties that the server maintains, with the prefixes of [`START`]. A request for all gets the first eight.
-const LIVE: [&str; 16] = [
+const LIVE: [&str; 17] = [
     "d:resourcetype",
     "d:getcontentlength",
     "d:getcontenttype",
@@ -64,11 +68,15 @@ const LIVE: [&str; 16] = [
     "oc:size",
     "oc:checksums",
     "oc:data-fingerprint",
+    "nc:has-preview",
 ];
 
 /// Returns the name in [`LIVE`] of a property that the server maintains.
 pub(super) fn live(name: &XmlName) -> Option<&'static str> {
-    let prefix = [("DAV:", "d:"), (OWNCLOUD, "oc:")].iter().find(|(space, _)| *space == name.space)?.1;
+    let prefix = [("DAV:", "d:"), (OWNCLOUD, "oc:"), (NEXTCLOUD, "nc:")]
+        .iter()
+        .find(|(space, _)| *space == name.space)?
+        .1;
     LIVE.into_iter().find(|known| known.strip_prefix(prefix) == Some(&name.local))
 }
 
@@ -150,9 +158,8 @@ impl EntryWriter {
                 (_, None) => self.is_sync.then(|| "-3".to_owned())?,
             },
             "oc:id" => client_id(&entry.id, &self.fingerprint),
-            "oc:fileid" => {
-                u64::from_str_radix(client_id(&entry.id, &self.fingerprint).get(..13)?, 16).ok()?.to_string()
-            }
+            "oc:fileid" => file_number(&entry.id, &self.fingerprint)?.to_string(),
+            "nc:has-preview" => (entry.size > 0 && is_picture_name(href)).to_string(),
             "oc:permissions" => {
                 let changes = if entry.is_folder { "CK" } else { "W" };
                 ["G", if entry.may_remove { "DNV" } else { "" }, if entry.may_change { changes } else { "" }]

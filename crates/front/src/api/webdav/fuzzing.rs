@@ -2,14 +2,25 @@
 
 use super::conditions;
 use super::patch;
+use super::previews;
 use super::route::DavRoute;
+use crate::gateway::query::Query;
 use crate::s3::xml::namespaced;
 use crate::s3::xml::namespaced::XmlTree;
 
 /// Reads the input as each of the three. Returns whether it is one of them.
 pub fn run(input: &[u8]) -> bool {
     let text = std::str::from_utf8(input).unwrap_or_default().trim_end();
-    path(text) | conditions::lists(text).is_ok() | namespaced::parse(input).inspect(properties).is_ok()
+    path(text)
+        | preview(text).is_some()
+        | conditions::lists(text).is_ok()
+        | namespaced::parse(input).inspect(properties).is_ok()
+}
+
+fn preview(text: &str) -> Option<DavRoute> {
+    let (path, query) = text.split_once('?').unwrap_or((text, ""));
+    let route = previews::route(DavRoute::parse(path).ok()?.0, &Query::parse(query).ok()?, "");
+    route.ok().filter(|route| matches!(route, DavRoute::Preview(..)))
 }
 
 /// A path of the drive never leaves it, and the form in replies names the same path.

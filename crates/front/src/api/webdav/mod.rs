@@ -5,13 +5,14 @@
 //!   /remote.php/dav/files/USER/…        the same for sync clients, also at /remote.php/webdav/
 //!   /remote.php/dav/uploads/USER/…      their uploads in chunks
 //!   /status.php, /ocs/…, /index.php/…   their facts about the server, and their sign-in (`sync_clients`)
+//!   /index.php/core/preview             their thumbnails (`previews`)
 //! ```
 //!
 //! Invariants:
 //! - No byte of a body is read before the sender is authenticated.
 //! - A browser runs nothing that it gets from here, so the console can have the same origin.
 //!
-//! `server` starts the listener. This module reaches files only through `ops::files::drive`.
+//! `server` starts the listener. This module reaches files only through `ops::files`.
 
 mod chunks;
 mod conditions;
@@ -22,6 +23,7 @@ mod find;
 pub mod fuzzing;
 mod lock;
 mod patch;
+mod previews;
 mod route;
 mod sync_clients;
 
@@ -140,10 +142,14 @@ impl FrontEnd for WebDav {
         body: &mut RequestBody,
         log: &mut RequestLog,
     ) -> Result<Reply, Error> {
-        let (parsed, top) = (DavRoute::parse(request.path), DrivePath::default());
+        let parsed = DavRoute::parse(request.path)
+            .and_then(|(route, href)| Ok((previews::route(route, &request.query, &self.fingerprint)?, href)));
+        let top = DrivePath::default();
         let (path, operation) = match &parsed {
             _ if request.method == "OPTIONS" => (None, None),
-            Ok((DavRoute::Files(path, _), _)) => (Some(path), operation(request.method)),
+            Ok((DavRoute::Files(path, _) | DavRoute::Preview(path, _), _)) => {
+                (Some(path), operation(request.method))
+            }
             Ok((DavRoute::Public(_), _)) | Err(_) => (None, None),
             Ok(_) => (Some(&top), None),
         };
@@ -180,6 +186,7 @@ impl FrontEnd for WebDav {
             match &route {
                 DavRoute::Files(..) => call.files(body).await,
                 DavRoute::Chunks(id, name) => Box::pin(call.chunks(id, name.as_deref(), body)).await,
+                DavRoute::Preview(_, size) => Box::pin(call.preview((service, &context), *size)).await,
                 DavRoute::Top if request.method == "PROPFIND" => Box::pin(call.find_top(body)).await,
                 _ => Box::pin(sync_clients::signed_in(&call, (service, &context), &route)).await,
             }

@@ -9,6 +9,7 @@ use super::invalid;
 use crate::ops::Error;
 use crate::ops::files::drive::DrivePath;
 use crate::s3::error_code::ErrorCode;
+use crate::thumbnail::ThumbnailSize;
 
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
@@ -22,6 +23,8 @@ pub(super) enum DavRoute {
     Files(DrivePath, bool),
     /// The id of an upload, and the name of one of its chunks.
     Chunks(String, Option<String>),
+    /// The thumbnail of a file.
+    Preview(DrivePath, ThumbnailSize),
     /// The folder above `dav`. Windows looks at it before it connects.
     Top,
     /// A call of sync clients that needs a sign-in: its path after the version.

@@ -9,6 +9,7 @@ mod acl_headers;
 pub(super) mod attributes;
 pub(super) mod bucket_access;
 pub(super) mod bucket_access_cache;
+mod earlier_version;
 mod grantees;
 pub(super) mod inherited;
 mod minio;

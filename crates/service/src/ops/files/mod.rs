@@ -7,6 +7,7 @@
 
 pub mod change;
 pub mod drive;
+mod earlier_version;
 mod links;
 pub mod list;
 pub mod names;

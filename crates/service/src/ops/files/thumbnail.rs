@@ -1,35 +1,37 @@
-//! Thumbnails of files. Each request is a GetObject, so a thumbnail needs the permissions and the key of its file. Thumbnails
-//! are never stored on a disk: the server keeps small ones in memory, and browsers keep the others.
+//! Thumbnails of files. Each request is authorized as a GetObject, so a thumbnail needs the permissions and the key of its file.
+//! It comes from memory, from the store, or from a child process. The store is a cache, so its failures fail no request.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::stream;
 use quick_cache::Weighter;
 use quick_cache::sync::Cache;
-use sha2::Digest as _;
-use sha2::Sha256;
 
 use super::AccessValues;
 use super::FileAccess;
 use super::check_requester_pays;
 use super::invalid;
 use super::object_key;
+use crate::base::VersionId;
 use crate::ops::Error;
 use crate::ops::OperationRequest;
 use crate::ops::RequestContext;
 use crate::ops::Service;
 use crate::ops::object::ObjectRef;
-use crate::ops::object::get;
-use crate::s3::condition::Conditions;
+use crate::ops::object::readable::ReadableVersion;
+use crate::policy::RequestEndpoint;
+use crate::policy::RequestValues;
 use crate::s3::name::BucketName;
 use crate::s3::operation::Operation;
-use crate::store::ObjectReader;
-use crate::store::OpenError;
 use crate::store::budget::Budget;
 use crate::store::budget::BudgetLimits;
+use crate::store::previews::PreviewSubject;
+use crate::sys::timer;
 use crate::thumbnail::ThumbnailSize;
 use crate::thumbnail::child;
+use crate::thumbnail::child::Rendering;
 
 /// Memory for small thumbnails in bytes: about 2,000 of photos.
 const CACHE_BYTES: u64 = 32 << 20;
@@ -37,11 +39,25 @@ const CACHE_BYTES: u64 = 32 << 20;
 /// Part of every tag. A new number makes browsers replace the thumbnails of earlier releases.
 const RENDERING: u8 = 2;
 
+/// Time after which a bad file is tried again. The server may have another decoder or more memory by then.
+const BAD_FILE_TIME: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
+/// Time for which all but the small thumbnails are stored. They take 30 times the space, and are seldom needed again.
+const LARGE_TIME: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+
+/// Longest wait for the commit of a thumbnail.
+const COMMIT_WAIT: Duration = Duration::from_secs(2);
+
+/// Files whose numbers the server remembers: some screens of a gallery for each of many people.
+const NUMBERED_FILES: usize = 20_000;
+
 /// State of the thumbnails of a server.
 pub(in crate::ops) struct Thumbnails {
-    /// Thumbnails by their tags. An empty one stands for a file that has none.
+    /// Thumbnails by their ids. An empty one stands for a failure that is not stored.
     cache: Cache<String, Bytes, ThumbnailWeight>,
     children: Budget,
+    /// Bucket and key of a file, by a caller and the number that sync clients know it by.
+    pub(super) numbered: Cache<(String, u64), (String, String)>,
 }
 
 #[derive(Clone)]
@@ -57,6 +73,7 @@ impl Thumbnails {
     pub(in crate::ops) fn new() -> Self {
         Self {
             cache: Cache::with_weighter(2000, CACHE_BYTES, ThumbnailWeight),
+            numbered: Cache::new(NUMBERED_FILES),
             children: Budget::new(BudgetLimits {
                 total: child::at_once(),
                 share: child::at_once(),
@@ -68,93 +85,163 @@ impl Thumbnails {
     }
 }
 
+/// A version of a file.
+#[derive(Clone, Copy)]
+pub enum ShownVersion<'a> {
+    /// The current one, or one of a bucket with versioning.
+    Object(Option<VersionId>),
+    /// One from the history of a home or team folder, by its id.
+    Earlier(&'a str),
+}
+
 /// A request for a thumbnail.
 pub struct ThumbnailRequest<'a> {
     pub bucket: BucketName,
     pub key: &'a str,
+    pub version: ShownVersion<'a>,
     pub size: ThumbnailSize,
     /// Value of `If-None-Match`.
     pub known: &'a str,
 }
 
 impl Service {
-    /// Returns the entity tag of a thumbnail, and the JPEG unless the caller has it.
+    /// Returns the entity tag of a thumbnail, and its content unless the caller has it.
     #[doc(hidden)]
     pub async fn thumbnail(
         &self,
         context: &RequestContext<'_>,
         request: &ThumbnailRequest<'_>,
     ) -> Result<(String, Option<Bytes>), Error> {
-        let (tag, ..) = self.open_picture(context, request, get::Selection::Whole).await?;
+        let file = Box::pin(self.readable_file(context, request)).await?;
+        let variant = format!("{RENDERING} {:?}", request.size);
+        let subject = PreviewSubject { version: &file.version, data_key: file.data_key.as_ref(), variant };
+        let tag = format!("\"{}\"", subject.id());
         if request.known.contains(&tag) {
             return Ok((tag, None));
         }
-        let (tag, jpeg) = match self.thumbnails.cache.get(&tag) {
-            Some(jpeg) => (tag, jpeg),
-            None => self.make_thumbnail(context, request).await?,
+        let content = match self.kept_thumbnail(&subject, request.size).await {
+            Some(content) => content,
+            None => {
+                // A waiting request holds no file open.
+                let _turn = self.thumbnails.children.reserve(&context.budget_holder(), 1).await?;
+                Box::pin(self.make_thumbnail(&file, &subject, request.size)).await?
+            }
         };
-        match jpeg.is_empty() {
+        match content.is_empty() {
             true => Err(invalid(
-                "The file is no picture or film that this server can read, is damaged, or is too large.",
+                "The file is no picture, film or document that this server can read, is damaged, or is too large.",
             )),
-            false => Ok((tag, Some(jpeg))),
+            false => Ok((tag, Some(content))),
         }
+    }
+
+    /// Returns a thumbnail that was made before. It is empty if that has failed.
+    async fn kept_thumbnail(&self, subject: &PreviewSubject<'_>, size: ThumbnailSize) -> Option<Bytes> {
+        if let Some(content) = self.thumbnails.cache.get(&subject.id()) {
+            return Some(content);
+        }
+        let stored = self.store.previews().get(subject).await;
+        let stored = stored.inspect_err(|error| tracing::warn!(%error, "a stored preview cannot be read"));
+        let content = Bytes::from(stored.ok()??.into_boxed_slice());
+        if size == ThumbnailSize::Small && !content.is_empty() {
+            self.thumbnails.cache.insert(subject.id(), content.clone());
+        }
+        Some(content)
     }
 
     async fn make_thumbnail(
         &self,
-        context: &RequestContext<'_>,
-        request: &ThumbnailRequest<'_>,
-    ) -> Result<(String, Bytes), Error> {
-        let _turn = self.thumbnails.children.reserve(&context.budget_holder(), 1).await?;
-        // A waiting request holds no file open.
-        let (tag, file_bytes, reader) = self.open_picture(context, request, get::Selection::Whole).await?;
-        if let Some(jpeg) = self.thumbnails.cache.get(&tag) {
-            return Ok((tag, jpeg));
+        file: &ReadableVersion,
+        subject: &PreviewSubject<'_>,
+        size: ThumbnailSize,
+    ) -> Result<Bytes, Error> {
+        if let Some(content) = self.kept_thumbnail(subject, size).await {
+            return Ok(content);
         }
-        let content = |mut reader: ObjectReader| {
-            stream::poll_fn(move |task| reader.poll_next(task).map_err(Error::from))
+        let open = async |offset| {
+            let mut reader = file.open(&self.store, offset).await?;
+            Ok::<_, Error>(stream::poll_fn(move |task| reader.poll_next(task).map_err(Error::from)))
         };
-        let reopen = async |offset| {
-            let rest = get::Selection::Range(format!("bytes={offset}-"));
-            let (current, _, reader) = self.open_picture(context, request, rest).await?;
-            if current == tag { Ok(content(reader)) } else { Err(OpenError::Changed.into()) }
-        };
-        let jpeg = Box::pin(child::run(content(reader), reopen, file_bytes, request.size))
+        let is_small = size == ThumbnailSize::Small;
+        let (is_stored, content) = match child::run(open(0).await?, open, file.version.record.head.size, size)
             .await?
-            .unwrap_or_default();
-        let jpeg = Bytes::from(jpeg.into_boxed_slice());
-        if request.size == ThumbnailSize::Small || jpeg.is_empty() {
-            self.thumbnails.cache.insert(tag.clone(), jpeg.clone());
+        {
+            Rendering::Made(content) => {
+                (self.store_thumbnail(subject, &content, (!is_small).then_some(LARGE_TIME)).await, content)
+            }
+            Rendering::BadFile => (self.store_thumbnail(subject, &[], Some(BAD_FILE_TIME)).await, Vec::new()),
+            // Only a person who opens a document asks for it, and can try again when the server is less busy.
+            Rendering::Unsupported if size == ThumbnailSize::Document => return Ok(Bytes::new()),
+            Rendering::Unsupported => (false, Vec::new()),
+        };
+        let content = Bytes::from(content.into_boxed_slice());
+        if !is_stored && (is_small || content.is_empty()) {
+            self.thumbnails.cache.insert(subject.id(), content.clone());
         }
-        Ok((tag, jpeg))
+        Ok(content)
     }
 
-    /// Runs GetObject. Returns the tag of the thumbnail, the size of the file and its content.
-    async fn open_picture(
+    /// Returns whether the thumbnail was stored. The health of the metadata is reported elsewhere.
+    async fn store_thumbnail(
+        &self,
+        subject: &PreviewSubject<'_>,
+        content: &[u8],
+        lifetime: Option<Duration>,
+    ) -> bool {
+        let stored = timer::timeout(COMMIT_WAIT, self.store.previews().put(subject, content, lifetime)).await;
+        if let Ok(Err(error)) = &stored {
+            tracing::debug!(%error, "a preview was not stored");
+        }
+        matches!(stored, Ok(Ok(true)))
+    }
+
+    /// Authorizes the read of the file.
+    async fn readable_file(
         &self,
         context: &RequestContext<'_>,
         request: &ThumbnailRequest<'_>,
-        selection: get::Selection,
-    ) -> Result<(String, u64, ObjectReader), Error> {
-        let name = ObjectRef { bucket: request.bucket.clone(), key: object_key(request.key)?, version: None };
+    ) -> Result<ReadableVersion, Error> {
+        let version = match request.version {
+            ShownVersion::Object(version) => version,
+            ShownVersion::Earlier(id) => {
+                let (files, file) = (self.files(context).await?, (request.bucket.as_str(), request.key));
+                return Box::pin(files.with_version(file, id, async |_, version| Ok(version))).await;
+            }
+        };
+        let name = ObjectRef { bucket: request.bucket.clone(), key: object_key(request.key)?, version };
+        let id = version.map(|version| version.to_string());
         let access = FileAccess::Object(Operation::GetObject, request.key);
-        let values = AccessValues { request: context.request, access };
+        let values = VersionValues { plain: AccessValues { request: context.request, access }, id };
         let context = RequestContext { request: &values, operation: Operation::GetObject.name(), ..*context };
         let buckets = self.request_buckets_for(&name.bucket, &name.key, true).await?;
         if let Some(bucket) = buckets.target() {
             check_requester_pays(context.identity, bucket, false)?;
         }
-        let bucket = buckets.target().map(|bucket| bucket.record.id);
         let operation = OperationRequest::new(Operation::GetObject, &name.bucket, Some(&name.key));
         let call = self.call(&context, operation, buckets).await?;
-        let conditions = Conditions::default();
-        let input = get::Input { name: name.clone(), selection, conditions, customer_key: None };
-        let get::Output::Found(info, _, reader) = Box::pin(get::run(&call, &input)).await? else {
-            return Err(invalid("The file has not been imported yet."));
-        };
-        let version =
-            format!("{:?}", (RENDERING, bucket, request.key, &info.etag, info.modified, request.size));
-        Ok((format!("\"{}\"", hex::encode(&Sha256::digest(version)[..16])), info.size, reader))
+        match call.object(&name).await {
+            Err(_) if call.may_be_elsewhere.get() => Err(invalid("The file has not been imported yet.")),
+            found => ReadableVersion::new(&call, &name, found?).await,
+        }
+    }
+}
+
+/// The values of a plain GetObject that can name a version. Its permission depends on that.
+struct VersionValues<'a> {
+    plain: AccessValues<'a>,
+    id: Option<String>,
+}
+
+impl RequestValues for VersionValues<'_> {
+    fn header(&self, name: &str) -> Option<Cow<'_, str>> {
+        self.plain.header(name)
+    }
+
+    fn parameter(&self, name: &str) -> Option<&str> {
+        self.id.as_deref().filter(|_| name == "versionId")
+    }
+
+    fn endpoint(&self) -> Option<RequestEndpoint<'_>> {
+        self.plain.endpoint()
     }
 }

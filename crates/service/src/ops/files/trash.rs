@@ -9,6 +9,7 @@ use serde::Serialize;
 use super::FileAccess;
 use super::FileLayer;
 use super::OpenBucket;
+use super::check_folder;
 use super::list::FileFacts;
 use super::object_key;
 use crate::base::SignInMethod;
@@ -179,9 +180,11 @@ impl FileLayer<'_> {
         self.has_trash(&bucket).await?.then_some(bucket).ok_or_else(denied)
     }
 
-    /// Returns the files and folders that were deleted last.
-    pub async fn deleted(&self, bucket: &str) -> Result<DeletedFiles, Error> {
+    /// Returns the files and folders that were deleted last in `top`, which can be a deleted folder.
+    pub async fn deleted(&self, bucket: &str, top: &str) -> Result<DeletedFiles, Error> {
         let bucket = self.open_trash(bucket).await?;
+        check_folder(top)?;
+        self.require(&bucket, FileAccess::ListAll(top)).await?;
         let has_versions = has_versions(&bucket)?;
         let keep = if has_versions { None } else { self.store().trash().keep_of(&bucket.row.record)? };
         let days = keep.unwrap_or_default().as_secs() / (24 * 60 * 60);
@@ -190,13 +193,14 @@ impl FileLayer<'_> {
         let (mut deleted, mut after) =
             (DeletedFiles { days, full, limit, ..DeletedFiles::default() }, None::<String>);
         // The last folder that exists, and the last one that is gone.
-        let (mut existing, mut gone) = (String::new(), None::<String>);
+        let (mut existing, mut gone) = (top.to_owned(), None::<String>);
         loop {
-            let (histories, next) = self.store().trash().histories(bucket.id(), "", after.as_deref()).await?;
+            let (histories, next) =
+                self.store().trash().histories(bucket.id(), top, after.as_deref()).await?;
             let trashed =
                 (histories.iter().filter_map(|it| listed_file(it, has_versions)).cloned().collect(), next);
             let (files, next) = join_pages(
-                self.store().trash().hidden_files(bucket.id(), "", after.as_deref()).await?,
+                self.store().trash().hidden_files(bucket.id(), top, after.as_deref()).await?,
                 trashed,
             );
             deleted.size += histories
@@ -204,7 +208,7 @@ impl FileLayer<'_> {
                 .filter(|history| next.as_deref().is_none_or(|last| history.key() <= last))
                 .map(if full { KeyHistory::used_bytes } else { KeyHistory::visible_bytes })
                 .sum::<u64>();
-            for file in &files {
+            for file in files.iter().filter(|file| file.name.key != top) {
                 let key = &file.name.key;
                 gone.take_if(|folder| !key.starts_with(folder.as_str()));
                 for folder in key.match_indices('/').map(|(slash, _)| &key[..=slash]) {
@@ -344,13 +348,23 @@ impl FileLayer<'_> {
         Ok(self.history(&self.open_trash(bucket).await?, key).await?.1.into_iter().map(version).collect())
     }
 
+    /// Returns the size of a file that the caller may replace, and one of its earlier versions.
+    pub(super) async fn restorable_version(
+        &self,
+        bucket: &OpenBucket,
+        key: &str,
+        id: &str,
+    ) -> Result<(u64, TrashEntry), Error> {
+        self.require(bucket, FileAccess::Object(Operation::PutObject, key)).await?;
+        let (size, versions) = self.history(bucket, key).await?;
+        let gone = || Error::with(ErrorCode::NoSuchEntity, "This version does not exist any more.");
+        Ok((size, versions.into_iter().find(|entry| entry.name.id.to_string() == id).ok_or_else(gone)?))
+    }
+
     /// Makes an earlier version the content of a file. The present content becomes an earlier version.
     pub async fn restore_version(&self, bucket: &str, key: &str, id: &str) -> Result<(), Error> {
         let bucket = self.open_trash(bucket).await?;
-        self.require(&bucket, FileAccess::Object(Operation::PutObject, key)).await?;
-        let (size, versions) = self.history(&bucket, key).await?;
-        let gone = || Error::with(ErrorCode::NoSuchEntity, "This version does not exist any more.");
-        let entry = versions.into_iter().find(|entry| entry.name.id.to_string() == id).ok_or_else(gone)?;
+        let (size, entry) = self.restorable_version(&bucket, key, id).await?;
         self.require(&bucket, FileAccess::Place(key, &entry.version.record)).await?;
         self.check_quota(&bucket, 0, entry.version.record.head.size.saturating_sub(size)).await?;
         require_room_in_trash(self.store(), &bucket.row).await?;

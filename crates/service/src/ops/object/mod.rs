@@ -19,6 +19,7 @@ pub mod listed_metadata;
 mod not_arrived;
 pub mod object_lock;
 pub mod put;
+pub(in crate::ops) mod readable;
 pub mod rename;
 pub mod restore;
 #[cfg(feature = "select")]

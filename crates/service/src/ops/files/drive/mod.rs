@@ -24,6 +24,7 @@ pub mod entry;
 pub mod listing;
 pub mod locks;
 mod mounts;
+pub mod numbers;
 mod place_names;
 pub mod properties;
 
@@ -50,13 +51,15 @@ pub struct DrivePath {
     names: Vec<String>,
     /// `true` in the tree of sync clients. It has no list of buckets, whose folders do not show their changes.
     is_sync: bool,
+    /// In place of names: the number of a picture, and the fingerprint that it depends on.
+    number: Option<(u64, String)>,
 }
 
 impl DrivePath {
     /// Returns the path with these names, or an error if one of them cannot be the name of a file.
     pub fn new(names: Vec<String>, is_sync: bool) -> Result<Self, Error> {
         match names.iter().all(|name| names::is_valid(name)) {
-            true => Ok(Self { names, is_sync }),
+            true => Ok(Self { names, is_sync, number: None }),
             false => Err(super::invalid(
                 "A name is not blank, `.` or `..`, and has no slash, control character, U+FFFE or U+FFFF.",
             )),

@@ -48,6 +48,13 @@ impl Drive<'_> {
     pub async fn locate(&self, path: &DrivePath, is_person: bool) -> Result<DriveLocation, Error> {
         let located =
             |stored, list, is_mount| DriveLocation { path: path.clone(), is_person, stored, list, is_mount };
+        if let Some((number, fingerprint)) = &path.number {
+            return Ok(located(
+                Some(Box::pin(self.find_picture(*number, fingerprint, is_person)).await?),
+                None,
+                false,
+            ));
+        }
         let below = |BucketPath { bucket, stem }, rest: &[String]| {
             let names: Vec<&str> =
                 [&stem].into_iter().chain(rest).map(String::as_str).filter(|name| !name.is_empty()).collect();
