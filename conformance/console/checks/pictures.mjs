@@ -139,6 +139,10 @@ async function phoneFormats(visitor) {
   assert.deepEqual(small, [], "a refusal is remembered");
   await visitor.click("good.heif");
   await page.locator(".photo img:not(.rough)").waitFor();
+  const full = await photo(visitor, 0, 900, 900);
+  await page.route(/thumbnail.*size=full/, (route) => route.fulfill({ body: full, contentType: "image/jpeg" }));
+  await visitor.click("Full size");
+  await visitor.until(async () => assert.equal(await page.locator(".photo .document img").evaluate((/** @type {any} */ image) => image.naturalWidth), 900));
   await visitor.click("Next file");
   await visitor.sees("cannot play this film");
   assert.ok(!large.includes("good.m4v"));

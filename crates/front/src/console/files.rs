@@ -45,6 +45,7 @@ const FILES: &[File] = files![
     "pages/files/members.js" "pages/files/object.js" "pages/files/operations.js" "pages/files/preview.js" "pages/files/restoration.js"
     "pages/files/rewind.js" "pages/files/rows.js" "pages/files/search-field.js" "pages/files/selection.js" "pages/files/tasks.js"
     "pages/files/text-file.js" "pages/files/thumbnail.js" "pages/files/versions.js" "pages/files/work.js"
+    "pages/preview/archive.js" "pages/preview/office.js" "pages/preview/source.js" "pages/preview/zip.js"
     "pages/preview/content.js" "pages/preview/csv.js" "pages/preview/encodings.js" "pages/preview/markdown-worker.js"
     "pages/preview/markdown.js" "pages/preview/pdf.js" "pages/preview/picture.js" "pages/preview/viewer.js"
     "pages/sharing/dialog.js" "pages/sharing/links.js" "pages/sharing/qr.js" "pages/sharing/shared-folder.js" "pages/sharing/shared.js"
@@ -128,8 +129,30 @@ fn content_type(name: &str) -> &'static str {
     }
 }
 
-/// Returns the content of a file, or `None` if there is no such file. A debug build also has new files that are not in the list yet.
+/// Returns a file as browsers get it. The comments of libraries stay, because they have the licences.
 fn content(name: &str) -> Option<Cow<'static, [u8]>> {
+    let (file, is_own_script) = (original(name)?, name.ends_with(".js") && !name.starts_with("vendor/"));
+    Some(if is_own_script {
+        without_doc_comments(&String::from_utf8_lossy(&file)).into_bytes().into()
+    } else {
+        file
+    })
+}
+
+/// Removes the doc comments that begin a line. All lines keep their numbers.
+fn without_doc_comments(script: &str) -> String {
+    let (mut kept, mut is_comment) = (String::with_capacity(script.len()), false);
+    for line in script.lines() {
+        is_comment |= line.trim_start().starts_with("/** ") || line.trim() == "/**";
+        let code = if is_comment { line.split_once("*/").map(|(_, code)| code) } else { Some(line) };
+        is_comment = code.is_none();
+        kept.extend([code.unwrap_or_default(), "\n"]);
+    }
+    kept
+}
+
+/// Returns the content of a file, or `None` if there is no such file. A debug build also has new files that are not in the list yet.
+fn original(name: &str) -> Option<Cow<'static, [u8]>> {
     #[cfg(debug_assertions)]
     if let Some(source) = source(name) {
         return Some(source.into());

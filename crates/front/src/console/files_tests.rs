@@ -32,6 +32,12 @@ fn the_binary_contains_every_file_of_the_page() {
 #[test]
 fn all_files_together_are_small() {
     let files = FILES.iter().filter(|(name, _)| !name.starts_with("vendor/pdf"));
-    let bytes: usize = files.map(|(_, content)| compressed(content).len()).sum();
+    let bytes: usize = files.map(|(name, _)| compressed(&content(name).unwrap()).len()).sum();
     assert!(bytes < 300_000, "{bytes} bytes");
+}
+
+#[test]
+fn scripts_lose_only_their_doc_comments() {
+    let script = "/**\n * a\n */\nf('/** b */');\n  /** @type {C} */ (c).d();\n";
+    assert_eq!(without_doc_comments(script), "\n\n\nf('/** b */');\n (c).d();\n");
 }

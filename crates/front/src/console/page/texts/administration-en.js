@@ -218,6 +218,7 @@ export default {
     job_scrub: 'Reads all data, and checks it for damage',
     job_sweep: 'Removes remains of interrupted uploads',
     'job_usage-history': 'Records the size of buckets once a day',
+    job_previews: 'Deletes the previews of deleted files',
     job_vault: 'Keeps the connection to the key store',
 
     eventsHint: 'Buckets tell these targets about new and deleted files, if a notification rule names the ARN.',

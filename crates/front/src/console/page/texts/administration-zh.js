@@ -218,6 +218,7 @@ export default {
     job_scrub: '读取所有数据并检查是否损坏',
     job_sweep: '清除中断上传的残留',
     'job_usage-history': '每天记录一次存储桶的大小',
+    job_previews: '清理已删除文件的预览',
     job_vault: '保持与密钥库的连接',
 
     eventsHint: '如果通知规则指定了目标的 ARN，存储桶就会把新增和删除的文件告知该目标。',

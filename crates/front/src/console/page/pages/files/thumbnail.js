@@ -19,7 +19,7 @@ const FILM = /\.(m4v|mkv|mov|mp4|webm)$/i;
 export const hasThumbnail = ({ key, size, isDeleted }) => (FILM.test(key) || (PICTURE.test(key) && size <= SOURCE_BYTES_MAX)) && size > 0 && !isDeleted;
 
 /** It changes with the content, and with the person who looks. @param {string} bucket @param {Entry} file */
-export const pictureId = (bucket, { key, size, etag }) => JSON.stringify([session()?.arn, bucket, key, size, etag]);
+export const pictureId = (bucket, { key, size, etag, version, earlier }) => JSON.stringify([session()?.arn, bucket, key, size, etag, earlier ?? version]);
 
 /** The latest thumbnails; `null` if the server has refused. @type {Map<string, Blob | null>} */
 export const thumbnails = new Map();
@@ -30,8 +30,9 @@ export function keep(map, id, value, max) {
   if (map.set(id, value).size > max) map.delete(map.keys().next().value ?? '');
 }
 
-/** @param {string} bucket @param {string} key @param {'small' | 'large'} size @param {AbortSignal} [signal] */
-export const fetchPicture = async (bucket, key, size, signal) => (await send('GET', '/-/thumbnail', { query: { bucket, key, size }, signal })).blob();
+/** @param {string} bucket @param {Entry} file @param {'small' | 'large' | 'full' | 'document'} size @param {AbortSignal} [signal] */
+export const fetchPicture = async (bucket, { key, version, earlier }, size, signal) =>
+  (await send('GET', '/-/thumbnail', { query: { bucket, key, size, ...(version && { versionId: version }), ...(earlier && { earlier }) }, signal })).blob();
 
 /** @type {(() => void)[]} */
 const waiting = [];
@@ -44,12 +45,12 @@ async function inTurn(run) {
   return run().finally(() => (waiting.length > 0 ? waiting.shift()?.() : running--));
 }
 
-/** Asks again while the server is busy. @param {string} bucket @param {string} key @param {AbortSignal} signal */
-async function load(bucket, key, signal) {
+/** Asks again while the server is busy. @param {string} bucket @param {Entry} file @param {AbortSignal} signal */
+async function load(bucket, file, signal) {
   for (let attempt = 0; ; attempt++) {
     await new Promise(resolve => setTimeout(resolve, attempt ? 500 * 2 ** attempt : PASSING));
     try {
-      return await inTurn(async () => (signal.throwIfAborted(), fetchPicture(bucket, key, 'small', signal)));
+      return await inTurn(async () => (signal.throwIfAborted(), fetchPicture(bucket, file, 'small', signal)));
     } catch (/** @type {any} */ error) {
       if (error.status >= 400 && error.status < 500 && error.status !== 429) return null;
       if (signal.aborted || attempt === ATTEMPTS) throw error;
@@ -88,7 +89,7 @@ function Loaded({ bucket, entry, id }) {
       keep(thumbnails, id, blob, KEPT);
       setBlob(blob);
     };
-    load(bucket, entry.key, abort.signal).then(show, () => {}); // The icon stays.
+    load(bucket, entry, abort.signal).then(show, () => {}); // The icon stays.
     return () => abort.abort();
   }, [isNear]);
   const address = useAddress(blob);

@@ -5,6 +5,7 @@ import { size } from '../../format.js';
 import { pathText, places, topOf } from '../../places.js';
 import { t } from '../../text.js';
 import { Dialog, explain, Icon, Lazy, Menu, notify, Time, Trouble, useLoad } from '../../ui.js';
+import { addressOf } from '../preview/source.js';
 import { openLoaded } from './actions.js';
 import { fileCall } from './calls.js';
 import { deleteVersion, restoreVersion } from './changes.js';
@@ -107,12 +108,19 @@ export function EarlierVersions({ entries: [{ key, name }], place: { bucket, rel
       reload();
       notify(t('files.restored'));
     }, setFailure);
+  const files = data?.versions.map(({ id, size, date }) => ({ key, name, size, modified: date, earlier: id })) ?? [];
+  /** @param {import('../preview/content.js').Entry} file */
+  const save = file => Object.assign(document.createElement('a'), { href: addressOf(bucket, file), download: name }).click();
+  /** @param {import('../preview/content.js').Entry} file */
+  const tools = file => html`<button onClick=${() => save(file)}><${Icon} name="download" />${t('files.download')}</button>`;
+  const open = (/** @type {number} */ index) => openLoaded(import('../preview/viewer.js'), 'Viewer', { bucket, files, first: files[index], tools });
   return html`<${Dialog} title=${t('files.versionsTitle', { name })} onClose=${close}>
     <${Trouble} error=${error ?? failure} />
     ${data && html`<p class="muted">${t(data.versions.length > 0 ? 'files.versionsHint' : 'files.noVersions')}</p>`}
     ${data && data.versions.length > 0 && html`<ul class="list">
-      ${data.versions.map(version => html`<li key=${version.id}>
+      ${data.versions.map((version, index) => html`<li key=${version.id} class="wraps">
         <span class="grow"><${Time} date=${version.date} /><br /><small>${size(version.size)} · ${t('files.replacedAt')} <${Time} date=${version.replaced} /></small></span>
+        <button onClick=${() => open(index)}>${t('files.open')}</button>
         <button onClick=${() => restore(version.id)}><${Icon} name="restore" />${t('files.restore')}</button>
       </li>`)}
     </ul>`}

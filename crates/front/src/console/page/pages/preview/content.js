@@ -3,19 +3,22 @@
  * somebody opens one in a tab.
  */
 import { html, useEffect, useMemo, useState } from '../../vendor/preact.js';
-import { link, s3 } from '../../client.js';
 import { t } from '../../text.js';
 import { Empty, Lazy, Trouble, useLoad } from '../../ui.js';
+import { useAddress } from '../files/thumbnail.js';
 import { decodeText } from './encodings.js';
 import { isReduced, Picture } from './picture.js';
+import { addressOf, read } from './source.js';
 
-/** @typedef {{ key: string, name: string, size: number, modified?: string, etag?: string | null, version?: string, isDeleted?: boolean }} Entry */
+/** @typedef {{ key: string, name: string, size: number, modified?: string, etag?: string | null, version?: string, earlier?: string, blob?: Blob, isDeleted?: boolean }} Entry */
 
 const KINDS = /** @type {[string, RegExp][]} */ ([
   ['image', /\.(avif|bmp|gif|hei[cf]|ico|jpe?g|png|svg|tiff?|webp)$/i],
   ['video', /\.(3gp|avi|flv|m4v|mkv|mov|mp4|mpe?g|ogv|rmvb|webm|wmv)$/i],
   ['audio', /\.(aac|flac|m4a|mp3|oga|ogg|opus|wav)$/i],
   ['pdf', /\.pdf$/i],
+  ['office', /\.(doc[mx]?|od[pst]|pp[st]x?|rtf|xls[mx]?)$/i],
+  ['archive', /\.zip$/i],
 ]);
 
 /** The beginning of a text that is shown, in bytes. */
@@ -24,22 +27,18 @@ const TEXT_BYTES = 256 << 10;
 /** A PDF is loaded as a whole, because the browser shows none that comes with the security policy of objects. */
 const PDF_BYTES_MAX = 200 << 20;
 
-/** The link of a film is used as long as it plays, in seconds. */
-const LINK_SECONDS = 12 * 3600;
-
-/** @param {Entry} file @returns {Record<string, string>} */
-export const versionQuery = ({ version }) => (version ? { versionId: version } : {});
-
 /** @param {string} name */
 export const kindOf = name => KINDS.find(([, ending]) => ending.test(name))?.[0];
 
-/** @param {{ bucket: string, file: Entry, neighbours?: Entry[], onTrackEnd?: () => void }} properties the neighbours are likely to be shown next */
-export function Content({ bucket, file, neighbours = [], onTrackEnd }) {
-  const kind = kindOf(file.name);
+/** @param {{ bucket: string, file: Entry, kind?: string, neighbours?: Entry[], onTrackEnd?: () => void }} properties the neighbours are likely to be shown next */
+export function Content({ bucket, file, kind = kindOf(file.name), neighbours = [], onTrackEnd }) {
   if (file.size === 0) return html`<${Empty} icon="file" title=${t('preview.empty')} />`;
   if (kind === 'pdf' && navigator.pdfViewerEnabled && file.size <= PDF_BYTES_MAX) return html`<${Pdf} bucket=${bucket} file=${file} />`;
   if (kind === 'pdf') return html`<${Lazy} load=${() => import('./pdf.js')} bucket=${bucket} file=${file} />`;
-  if (!kind) return html`<${Text} bucket=${bucket} file=${file} />`;
+  if (kind === 'office') return file.blob ? html`<${None} />` : html`<${Lazy} load=${() => import('./office.js')} bucket=${bucket} file=${file} />`;
+  if (kind === 'archive') return html`<${Lazy} load=${() => import('./archive.js')} bucket=${bucket} file=${file} />`;
+  // A blob of the type SVG would have the origin of the page.
+  if (!kind || (file.blob && /\.svg$/i.test(file.name))) return html`<${Text} bucket=${bucket} file=${file} />`;
   const original = html`<${Media} ...${{ kind, bucket, file, onTrackEnd }} />`;
   return isReduced(file) ? html`<${Picture} ...${{ bucket, file, neighbours, original }} />` : original;
 }
@@ -48,7 +47,7 @@ const None = () => html`<${Empty} icon="file" title=${t('preview.none')} />`;
 
 /** The browser does not tell why it cannot show a file, so the server is asked whether it still gives it. @param {{ bucket: string, file: Entry, text: string }} properties */
 export function Unshown({ bucket, file, text }) {
-  const { error, isLoading } = useLoad(signal => s3('HEAD', bucket, file.key, { query: versionQuery(file), signal }), []);
+  const { error, isLoading } = useLoad(signal => read(bucket, file, signal, 0, 1), []);
   if (isLoading) return html`<p class="loading">${t('common.loading')}</p>`;
   return error ? html`<${Trouble} error=${error} />` : html`<${Empty} icon="file" title=${text} />`;
 }
@@ -60,15 +59,16 @@ export function Unshown({ bucket, file, text }) {
 function Media({ kind, bucket, file, onTrackEnd }) {
   const [broken, setBroken] = useState('');
   const [isSoundOnly, setSoundOnly] = useState(false);
+  const unpacked = useAddress(file.blob);
   // Not in an effect, which waits for a frame that a hidden tab does not draw.
   const { source, error } = useMemo(() => {
-    const query = { ...versionQuery(file), ...(/\.svg$/i.test(file.name) && { 'response-content-type': 'image/svg+xml' }) };
+    const query = /\.svg$/i.test(file.name) ? { 'response-content-type': 'image/svg+xml' } : undefined;
     try {
-      return { source: link(bucket, file.key, { query, seconds: LINK_SECONDS }) };
+      return { source: unpacked || addressOf(bucket, file, query) };
     } catch (error) {
       return { error };
     }
-  }, [file.key, file.version]);
+  }, [file.key, file.version, file.earlier]);
   if (!source) return html`<${Trouble} error=${error} />`;
   if (broken === source) return html`<${Unshown} bucket=${bucket} file=${file} text=${t(kind === 'video' ? 'preview.unplayable' : 'preview.broken')} />`;
   const onError = () => setBroken(source);
@@ -83,7 +83,7 @@ function Media({ kind, bucket, file, onTrackEnd }) {
 /** @param {{ bucket: string, file: Entry }} properties */
 function Pdf({ bucket, file }) {
   const { data, error } = useLoad(async signal => {
-    const content = await (await s3('GET', bucket, file.key, { query: versionQuery(file), signal })).arrayBuffer();
+    const content = await read(bucket, file, signal);
     // With this type, the browser shows it as a PDF whatever it is.
     return URL.createObjectURL(new Blob([content], { type: 'application/pdf' }));
   }, []);
@@ -105,8 +105,7 @@ async function viewOf(name) {
 function Text({ bucket, file }) {
   const isCut = file.size > TEXT_BYTES;
   const { data, error } = useLoad(async signal => {
-    const options = { query: versionQuery(file), headers: { range: `bytes=0-${TEXT_BYTES - 1}` }, signal };
-    const [reply, View] = await Promise.all([s3('GET', bucket, file.key, { ...options, cache: 'no-store' }), viewOf(file.name)]);
+    const [reply, View] = await Promise.all([read(bucket, file, signal, 0, TEXT_BYTES), viewOf(file.name)]);
     return { View, text: decodeText(new Uint8Array(await reply.arrayBuffer()), isCut) };
   }, []);
   if (error) return html`<${Trouble} error=${error} />`;

@@ -1,11 +1,11 @@
 /** A PDF in a browser that has no viewer of its own, as on phones. Only the pages near the screen are drawn. Nothing in it is run. */
 import { html, useEffect, useRef, useState } from '../../vendor/preact.js';
 import { getDocument, GlobalWorkerOptions } from '../../vendor/pdf.js';
-import { link } from '../../client.js';
 import { t } from '../../text.js';
 import { Empty, useLoad } from '../../ui.js';
 import { useNear } from '../files/thumbnail.js';
-import { Unshown, versionQuery } from './content.js';
+import { Unshown } from './content.js';
+import { addressOf } from './source.js';
 
 /** @typedef {import('../../vendor/pdf.js').PdfDocument} PdfDocument */
 
@@ -15,9 +15,6 @@ GlobalWorkerOptions.workerSrc = vendor('pdf-worker.js');
 
 /** Phones refuse larger canvases, and a document can claim any number of pages. */
 const [PIXELS_MAX, PAGES_MAX] = [5e6, 3000];
-
-/** The document is read in pieces as long as it is open, in seconds. */
-const LINK_SECONDS = 12 * 3600;
 
 const OPTIONS = { useWasm: false, cMapUrl: vendor('pdf/'), wasmUrl: vendor('pdf/'), disableAutoFetch: true, disableStream: true, rangeChunkSize: 1 << 19, verbosity: 0 };
 
@@ -65,7 +62,9 @@ function Sheet({ pdf, number, ratio }) {
 /** @param {{ bucket: string, file: import('./content.js').Entry }} properties */
 export default function PdfPages({ bucket, file }) {
   const { data, error } = useLoad(async signal => {
-    const task = getDocument({ ...OPTIONS, url: link(bucket, file.key, { query: versionQuery(file), seconds: LINK_SECONDS }) });
+    const source = file.blob ? { data: await file.blob.arrayBuffer() } : { url: addressOf(bucket, file) };
+    signal.throwIfAborted();
+    const task = getDocument({ ...OPTIONS, ...source });
     signal.addEventListener('abort', () => task.destroy());
     const pdf = await task.promise;
     const { width, height } = (await pdf.getPage(1)).getViewport({ scale: 1 });

@@ -9,21 +9,30 @@ import { fetchPicture, hasThumbnail, keep, PASSING, pictureId, thumbnails, useAd
 /** These formats can be transparent or animated, so files up to this size are shown as they are. */
 const [DRAWING, ORIGINAL_BYTES_MAX] = [/\.(avif|bmp|png|webp)$/i, 2 << 20];
 
+/** Most browsers cannot decode these formats. */
+const FOREIGN = /\.(hei[cf]|tiff?)$/i;
+
 const KEPT = 12;
 
 /** @type {Map<string, Promise<Blob>>} */
 const pictures = new Map();
 
-/** Whether a smaller picture is shown in place of a file. The server has none of older versions. @param {Entry} file */
-export const isReduced = file => hasThumbnail(file) && !file.version && (/\.(hei[cf]|jpe?g|tiff?)$/i.test(file.key) || (file.size > ORIGINAL_BYTES_MAX && DRAWING.test(file.key)));
+/** Whether a smaller picture is shown in place of a file. @param {Entry} file */
+export const isReduced = file => hasThumbnail(file) && !file.blob && (/\.(hei[cf]|jpe?g|tiff?)$/i.test(file.key) || (file.size > ORIGINAL_BYTES_MAX && DRAWING.test(file.key)));
 
 /** @param {string} bucket @param {Entry} file */
 function load(bucket, file) {
   const id = pictureId(bucket, file);
-  const picture = pictures.get(id) ?? fetchPicture(bucket, file.key, 'large');
+  const picture = pictures.get(id) ?? fetchPicture(bucket, file, 'large');
   picture.catch(() => pictures.delete(id));
   keep(pictures, id, picture, KEPT);
   return picture;
+}
+
+/** The largest picture that the server makes. `smaller` stands in until it is there. @param {{ bucket: string, file: Entry, smaller: string }} properties */
+function Converted({ bucket, file, smaller }) {
+  const { data } = useLoad(signal => fetchPicture(bucket, file, 'full', signal), []);
+  return html`<img src=${useAddress(data) || smaller} alt=${file.name} />`;
 }
 
 /**
@@ -45,9 +54,10 @@ export function Picture({ bucket, file, neighbours, original }) {
   const address = useAddress(data ?? thumbnails.get(id));
   if (error) return original;
   if (!address) return html`<p class="loading">${t('common.loading')}</p>`;
+  const full = FOREIGN.test(file.key) ? html`<${Converted} bucket=${bucket} file=${file} smaller=${address} />` : original;
   return html`<div class="photo">
     ${isFull
-      ? html`<div class="document" tabindex="0" role="group" aria-label=${t('pictures.full')}>${original}</div>`
+      ? html`<div class="document" tabindex="0" role="group" aria-label=${t('pictures.full')}>${full}</div>`
       : html`<img src=${address} alt=${file.name} class=${data ? '' : 'rough'} draggable=${false} onDblClick=${() => setFull(true)} />`}
     <button aria-label=${t('pictures.full')} title=${t('pictures.full')} aria-pressed=${isFull} onClick=${() => setFull(!isFull)}><${Icon} name=${isFull ? 'shrink' : 'enlarge'} /></button>
   </div>`;

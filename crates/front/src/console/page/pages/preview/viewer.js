@@ -102,6 +102,6 @@ export function Viewer({ bucket, files, first, tools, close }) {
       <button class="plain turn" aria-label=${t('preview.next')} disabled=${index === files.length - 1} onClick=${() => go(1)}><${Icon} name="next" /></button>
       ${tools(file, leave)}
     </div>
-    <div class="stage" ...${swipe}><${Content} key=${isTrack(file) ? 'player' : `${file.version}/${file.key}`} ...${{ bucket, file, neighbours, onTrackEnd }} /></div>
+    <div class="stage" ...${swipe}><${Content} key=${isTrack(file) ? 'player' : `${file.earlier ?? file.version}/${file.key}`} ...${{ bucket, file, neighbours, onTrackEnd }} /></div>
   <//>`;
 }
