@@ -120,8 +120,10 @@ export function EarlierVersions({ entries: [{ key, name }], place: { bucket, rel
     ${data && data.versions.length > 0 && html`<ul class="list">
       ${data.versions.map((version, index) => html`<li key=${version.id} class="wraps">
         <span class="grow"><${Time} date=${version.date} /><br /><small>${size(version.size)} · ${t('files.replacedAt')} <${Time} date=${version.replaced} /></small></span>
-        <button onClick=${() => open(index)}>${t('files.open')}</button>
-        <button onClick=${() => restore(version.id)}><${Icon} name="restore" />${t('files.restore')}</button>
+        <div class="row">
+          <button onClick=${() => open(index)}>${t('files.open')}</button>
+          <button onClick=${() => restore(version.id)}><${Icon} name="restore" />${t('files.restore')}</button>
+        </div>
       </li>`)}
     </ul>`}
   <//>`;
