@@ -310,5 +310,8 @@ fn external_users() {
 #[test]
 fn profiles() {
     let profile = UserProfile { language: "zh".to_owned(), has_chosen_name: true, ..UserProfile::default() };
-    assert_row(&profile, 2, "00 00 00 02 'zh' 00 00 01");
+    assert_row(&profile, 3, "00 00 00 02 'zh' 00 00 01 00 00");
+    let profile =
+        UserProfile { asks_first: true, blocked: vec![("bo".to_owned(), "ID".to_owned())], ..profile };
+    assert_row(&profile, 3, "00 00 00 02 'zh' 00 00 01 01 01 02 'bo' 02 'ID'");
 }
