@@ -121,6 +121,16 @@ def blocking(site: Site) -> None:
     equal(bob.dav.names(SHARED), ["again", "song"])
 
 
+@check("an export from before a handover does not give the home back")
+def old_export(site: Site) -> None:
+    ann, heir = site.person(), site.person()
+    ann.s3("PUT", "plan", b"first")
+    site.place.type("holdall export before-handover")
+    hand_over(ann, heir)
+    true(f"handed over to {heir.name}" in site.place.type("holdall apply before-handover/setup.toml", code=1), "the refusal")
+    equal((reads(ann, ann, "plan"), reads(heir, ann, "plan")), (403, 200))
+
+
 def handover(site: Site, point: str = "") -> None:
     """Hands a home over. With a failpoint, the first attempt is killed there."""
     ann, heir, reader, asked = site.person(), site.person(), site.person(), cautious(site)

@@ -66,7 +66,7 @@ pub(super) fn run(args: &ApplyArgs) -> anyhow::Result<()> {
         changes => human::count(changes as u64, "change", "changes"),
     };
     args.remote.print(&Applied { changes: all }, format!("{summary}."))?;
-    let secrets = human::count(refused as u64, "secret", "secrets");
-    anyhow::ensure!(refused == 0, "the server refused {secrets} of the file; all else was applied");
+    let entries = human::count(refused as u64, "entry", "entries");
+    anyhow::ensure!(refused == 0, "the server refused {entries} of the file; all else was applied");
     Ok(())
 }

@@ -116,6 +116,7 @@ STEPS = [
     clients("events", TEST, load=0.5),
     clients("minio-client", TEST, load=0.5),
     clients("tls", TEST, load=0.5),
+    clients("rotation", TEST, suites="bad-days/rotation", load=0.5),
     clients("acme", TEST, suites="bad-days/acme", load=0.5, packages=(FAKETIME, "pebble:pebble")),
     clients("temporary", TEST, suites="temporary/server"),
     clients("openid", TEST, suites="directories/openid", load=0.5),

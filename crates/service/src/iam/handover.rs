@@ -43,6 +43,13 @@ fn ownership_id(account: AccountId, user_id: &str, bucket: &str) -> String {
 }
 
 impl IamService {
+    /// Returns the name of the user to whom a home was handed over.
+    pub(crate) async fn heir_of(&self, home: &str) -> Result<Option<String>, Error> {
+        let Some(bucket) = self.store.buckets().get_by_name(home).await? else { return Ok(None) };
+        let mut shares = self.shares_of(bucket.record.id, "").await?.into_iter();
+        Ok(shares.find(|(_, share)| share.is_ownership()).map(|(_, share)| share.recipient))
+    }
+
     /// Returns the buckets of the home of a user, and of the homes that were handed over to it.
     pub(super) async fn owned_homes(&self, account: AccountId, user_id: &str) -> Result<Vec<String>, Error> {
         let login = self.record::<Login>(&identity_keys::login(account, user_id)).await?;

@@ -94,6 +94,21 @@ impl SetupRun<'_> {
 
     pub(super) async fn user(&mut self, wanted: &EntityEntry) -> Result<(), Error> {
         let (account, name) = (self.find_account(&wanted.account).await?.id, parse_name(&wanted.name)?);
+        if let Some(home) = &wanted.home
+            && let Some(heir) = self.service.iam().heir_of(home).await?
+        {
+            let reason = format!(
+                "{REFUSED} {home} was handed over to {heir}; remove it from the entry and its policies"
+            );
+            self.add_change("user", &wanted.name, &reason);
+            // Other entries can name a user who was deleted, so it returns, but without a password or any permission.
+            if existing(user::get(&self.call("iam:GetUser", account)?, &name).await)?.is_none() {
+                user::create(&self.call("iam:CreateUser", account)?, &user::CreateUserInput::named(name))
+                    .await?;
+                self.add_change("user", &wanted.name, "created without permissions");
+            }
+            return Ok(());
+        }
         let current = match existing(user::get(&self.call("iam:GetUser", account)?, &name).await)? {
             Some(current) => {
                 self.refuse_namesake((account, &name), &current, wanted).await?;

@@ -33,13 +33,13 @@ use crate::store::records;
 /// Action in the audit log for the record of a key that the file has applied.
 const RECORD_KEY: &str = "holdall:RecordSetupKey";
 
-/// Begins the description of an entry whose secret was revoked.
+/// Begins the description of an entry whose secret or home was revoked.
 const REFUSED: &str = "not used after a revocation:";
 
 /// Describes an expired entry that would have replaced a secret.
 const NOT_REPLACED: &str = "not used, because it has expired; the key keeps its other secret";
 
-/// Returns whether a line of the result reports a secret that was refused.
+/// Returns whether a line of the result reports an entry that was refused.
 pub fn is_refusal(change: &str) -> bool {
     change.contains(REFUSED) || change.ends_with(NOT_REPLACED)
 }
