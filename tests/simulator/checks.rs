@@ -232,12 +232,12 @@ impl World<'_> {
             if let Some(key) =
                 KEYS.into_iter().find(|key| bucket.objects.get(key).is_some_and(|object| !object.is_cold))
             {
+                let may_read = client.get(&format!("/{name}/{key}")).status == 200;
                 let path = format!("/-/thumbnail?bucket={name}&key={}&size=small", encoded(key));
                 let reply = client.at(site.running().console_address.unwrap()).get(&path);
-                ensure(
-                    reply.status < 500 && reply.text().contains("is no picture") == (access != Access::None),
-                    || format!("{user} gets {:.200} for {path}, with the access {access:?}", reply.text()),
-                )?;
+                ensure(reply.status < 500 && reply.text().contains("is no picture") == may_read, || {
+                    format!("{user} gets {:.200} for {path}, with the access {access:?}", reply.text())
+                })?;
             }
             if accepts_writes {
                 let status = client
