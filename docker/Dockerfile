@@ -45,9 +45,10 @@ RUN install -d -o holdall -g holdall /export /bitnami/minio/data \
     && ln -s /usr/local/bin/entrypoint.sh /usr/bin/docker-entrypoint.sh
 
 FROM slim AS full
+# With the packages -nogui of LibreOffice, spreadsheets do not load.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libvips-tools libheif1 ffmpeg librados2 \
-        libreoffice-writer-nogui libreoffice-calc-nogui libreoffice-impress-nogui \
+        libreoffice-writer libreoffice-calc libreoffice-impress \
         fonts-liberation2 fonts-crosextra-carlito fonts-wqy-microhei \
     && rm -rf /var/lib/apt/lists/*
 

@@ -35,9 +35,9 @@ overrides:
     recommends:
       - ffmpeg
       - fonts-liberation2
-      - libreoffice-calc-nogui | libreoffice-calc
-      - libreoffice-impress-nogui | libreoffice-impress
-      - libreoffice-writer-nogui | libreoffice-writer
+      - libreoffice-calc
+      - libreoffice-impress
+      - libreoffice-writer
       - libvips-tools
     depends:
       - ca-certificates
