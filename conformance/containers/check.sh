@@ -38,11 +38,11 @@ build_server() { # build_server TAG VARIANT PROGRAM: the program replaces the st
 }
 
 isolated() { # Mounts, networks and processes end with the command. The shell reaps orphans.
-    unshare --mount buildah rmi --prune >/dev/null
     # shellcheck disable=SC2016  # The inner shell expands them.
     unshare --net --mount --ipc --pid --fork --kill-child --mount-proc bash -ec '
         ip link set lo up
         for folder in /run /dev/shm /sys/fs/cgroup; do mount -t tmpfs tmpfs $folder; done
+        podman image prune --force >/dev/null
         HOME=$WORK "$@"; exit' isolated "$@"
 }
 
