@@ -152,12 +152,30 @@ pub(super) fn rotate(
     let (old, _) =
         load(row.as_ref(), files, credentials)?.ok_or_else(|| refusal("the deployment has none yet"))?;
     let full = || refusal(&format!("a deployment can have at most {} keys", KeyRing::KEYS_MAX));
-    let ring = old.rotated(entropy).ok_or_else(full)?;
+    for volume in &files.roots {
+        keep_later_keys(old.expose(), volume)
+            .map_err(|error| refusal(&format!("{}: {error}", volume.display())))?;
+    }
+    let ring = with_kept_keys(old, &files.roots, credentials).rotated(entropy).ok_or_else(full)?;
     let stored = sealed(&ring, credentials, entropy);
     if !replace_row(meta, row.as_ref(), &stored)? {
         return Err(refusal("another process has changed it; repeat the command"));
     }
     copy_to_volumes(&stored, &files.roots).map(|()| ring)
+}
+
+/// Adds the keys that a rollback of the metadata has removed from the ring.
+fn with_kept_keys(ring: KeyRing, volumes: &[PathBuf], credentials: &Credentials) -> KeyRing {
+    let kept =
+        volumes.iter().filter_map(|volume| open(&read_file(&volume.join(KEPT_FILE))?, credentials).ok());
+    kept.fold(ring, |ring, kept| {
+        let known = ring.ids();
+        if kept.ids().iter().all(|id| known.contains(id)) { ring } else { ring.following(&kept) }
+    })
+}
+
+fn read_file(path: &Path) -> Option<Vec<u8>> {
+    hex::decode(read_private_file(path).ok()??.trim()).ok()
 }
 
 /// Returns the ring, and whether the row has it in the form that the settings require.
@@ -234,7 +252,7 @@ fn sealed(ring: &KeyRing, credentials: &Credentials, entropy: &dyn Entropy) -> V
 
 /// Returns the content of the first file with the most keys, because a volume can have missed a rotation. Damaged files come last.
 fn latest_file(volumes: &[PathBuf], credentials: &Credentials) -> Option<Vec<u8>> {
-    let read = |volume: &PathBuf| hex::decode(read_private_file(&volume.join(FILE)).ok()??.trim()).ok();
+    let read = |volume: &PathBuf| read_file(&volume.join(FILE));
     let is_damaged = |stored: &[u8]| {
         KeyRing::from_bytes(stored).is_none()
             && operator_key(credentials)
@@ -263,19 +281,20 @@ fn copy_to_volumes(stored: &[u8], volumes: &[PathBuf]) -> Result<(), Error> {
 
 fn copy_to_volume(stored: &[u8], volume: &Path, must_have_it: bool) -> std::io::Result<()> {
     let (text, path) = (Zeroizing::new(hex::encode(stored)), volume.join(FILE));
-    let has_more_keys = |there: &str| {
-        hex::decode(there.trim()).is_ok_and(|there| KeyRing::count_in(&there) > KeyRing::count_in(stored))
-    };
     match read_private_file(&path) {
-        Ok(Some(there)) if there == *text => return Ok(()),
-        Ok(None) if !must_have_it => return Ok(()),
-        Ok(Some(there)) if has_more_keys(&there) => {
-            replace_private_file(&volume.join(KEPT_FILE), there.as_bytes())?;
-            tracing::error!(volume = %volume.display(), "the metadata is older than a rotation of the key; the later keys are now in {KEPT_FILE}");
-        }
-        _ => {}
+        Ok(Some(there)) if there == *text => Ok(()),
+        Ok(None) if !must_have_it => Ok(()),
+        _ => keep_later_keys(stored, volume).and_then(|()| replace_private_file(&path, text.as_bytes())),
     }
-    replace_private_file(&path, text.as_bytes())
+}
+
+/// Saves the file of a volume if it has more keys than the row.
+fn keep_later_keys(stored: &[u8], volume: &Path) -> std::io::Result<()> {
+    let later =
+        read_file(&volume.join(FILE)).filter(|there| KeyRing::count_in(there) > KeyRing::count_in(stored));
+    let Some(later) = later else { return Ok(()) };
+    tracing::error!(volume = %volume.display(), "the metadata is older than a rotation of the key; rotate it again");
+    replace_private_file(&volume.join(KEPT_FILE), hex::encode(later).as_bytes())
 }
 
 /// Decrypts the stored key. Returns it, and whether it is stored as the current configuration requires.

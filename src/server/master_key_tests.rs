@@ -106,3 +106,16 @@ fn neither_an_outdated_file_nor_an_outdated_row_destroys_a_later_key() {
     load_or_generate(&outdated, &both, &keys(None, None), &entropy).unwrap();
     assert_eq!(read_private_file(&present.path().join(KEPT_FILE)).unwrap(), later);
 }
+
+#[test]
+fn a_rotation_after_a_rollback_of_the_metadata_takes_the_later_key_back() {
+    let ([volume, other], entropy, none) =
+        ([(); 2].map(|()| TempDir::new().unwrap()), seeded(), keys(None, None));
+    let (outdated, files) = (open(&volume), places(&volume));
+    load_or_generate(&outdated, &files, &none, &entropy).unwrap();
+    let later = rotate(&open(&other), &files, &none, &entropy).unwrap();
+    for count in [3, 4] {
+        let ring = rotate(&outdated, &files, &none, &entropy).unwrap();
+        assert!(ring.extends(&later) && ring.ids().len() == count);
+    }
+}
