@@ -339,8 +339,11 @@ def teams(company: Company) -> None:
     for _ in range(2):
         enter(company, "ida", policy="red,blue")
         equal((teams_of(key), site.writable(key, "red", "blue")), ([], ["blue"]), "without the claim")
+    limited = keys_of(enter(company, "ida", policy="red", groups={}))
+    equal(site.writable(key, "red"), [], "with an unusable claim")
     enter(company, "ida", policy="red", groups=[])
-    equal(site.writable(key, "red"), ["red"], "after leaving the group")
+    equal((site.writable(key, "red"), site.writable(limited, "red")), (["red"], []), "after leaving the group")
+    true("newer token" in refusal(enter, company, "ida", groups=["Design team"], iat=int(time.time()) - 60), "an older token")
 
 
 @check("with openid.absence_limit, keys, links and shares stop until the next sign-in")

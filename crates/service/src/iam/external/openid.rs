@@ -16,7 +16,6 @@ use sha2::Sha256;
 use super::IdentitySources;
 use super::provider::OpenIdProvider;
 use super::provider::unreachable;
-use super::provider_groups;
 use super::rights::FIXED_KEY;
 use super::rights::POLICY_KEY;
 use super::user::NewSession;
@@ -236,8 +235,10 @@ async fn start_session(
     let is_passing = |key: &str| key.split_once(':').is_some_and(|(_, name)| PASSING_CLAIMS.contains(&name));
     let mut lasting: Tags = keys.iter().filter(|(key, _)| !is_passing(key)).cloned().collect();
     let before = service.record::<ExternalUser>(&person.key()).await?;
-    if let Some(before) = before.as_ref().filter(|_| !claims.all.contains_key(provider_groups::CLAIM)) {
-        lasting.extend(provider_groups::denying(&before.claims));
+    if let Some(before) = &before
+        && !Box::pin(service.carry_over_groups(before, claims, &mut lasting)).await?
+    {
+        return Err(refuse(context, name, "A newer token had other groups. Get a new token.".to_owned()));
     }
     let (policies, refusal) = policies_for(service, provider, claims, &lasting).await?;
     let display_name = text("name").unwrap_or_default().to_owned();

@@ -331,7 +331,7 @@ async fn read_user(
 }
 
 /// Writes both rows of a person. The row of the user makes the caches load it again. The sessions of a person who is
-/// gone end for good, and so do the sign-ins with an old password.
+/// gone end for good, and so do the sign-ins with an old password, and those whose policies a former group may have limited.
 async fn write(
     transaction: &mut IamTransaction<'_>,
     person: &PersonId,
@@ -346,7 +346,10 @@ async fn write(
             transaction.end_sessions_of_key(&id).await?;
         }
     }
-    if row.is_gone || before.is_some_and(|before| has_new_password(&before.claims, &row.claims)) {
+    if row.is_gone
+        || before.is_some_and(|before| has_new_password(&before.claims, &row.claims))
+        || Box::pin(transaction.call.service.has_left_group(before, row)).await?
+    {
         login::end_sessions(transaction, &user.id).await?;
     }
     Ok(())
