@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use holdall_core::crypto::DataKey;
+use holdall_engines::meta::Transaction;
 use holdall_engines::meta::keys::SystemRow;
 use holdall_engines::meta::records::PreviewChunk;
 use holdall_store::store::Object;
@@ -95,4 +96,18 @@ async fn concurrent_previews_keep_the_limit_and_the_sweep_makes_room() {
     }
     assert!((1..=87_500).contains(&previews.bytes().await.unwrap()));
     assert!(put(30).await);
+}
+
+#[tokio::test]
+async fn a_damaged_row_keeps_no_preview_from_its_deletion() {
+    let (fixture, version) = with_file().await;
+    let (previews, subject) = (fixture.store.previews(), subject(&version, 0));
+    for row in [SystemRow::Preview.key(subject.id()), SystemRow::PreviewTotal.row()] {
+        assert!(previews.put(&subject, b"picture", None).await.unwrap());
+        let mut damage = Transaction::new();
+        damage.put_empty(row);
+        fixture.meta.commit(damage).unwrap();
+        previews.sweep(None, false).await.unwrap();
+        assert_eq!((previews.bytes().await.unwrap(), chunks(&fixture).len()), (0, 0));
+    }
 }

@@ -151,6 +151,12 @@ impl Error {
         Self::new("read", what, MetadataErrorKind::Corrupt(why))
     }
 
+    /// Returns whether a row was read, but cannot be decoded.
+    #[doc(hidden)]
+    pub const fn is_undecodable(&self) -> bool {
+        matches!(self.kind, MetadataErrorKind::Corrupt(_) | MetadataErrorKind::Newer(_))
+    }
+
     /// Returns the fault of the replica.
     pub(super) fn fault(&self) -> ReplicaFault {
         match &self.kind {

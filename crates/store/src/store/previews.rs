@@ -8,6 +8,8 @@
 
 use std::time::Duration;
 
+use futures_util::future::join_all;
+
 use super::Error;
 use super::Object;
 use super::Store;
@@ -17,6 +19,7 @@ use crate::crypto::BodyKey;
 use crate::crypto::DataKey;
 use crate::crypto::Sealing;
 use crate::meta::RowKey;
+use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys::SystemRow;
 use crate::meta::records;
@@ -85,7 +88,7 @@ impl PreviewStore<'_> {
         Self { bytes_max, ..self }
     }
 
-    /// Returns a preview, if it is stored and intact. An empty one means that the file has none.
+    /// Returns a preview, if it is stored. An empty one means that the file has none.
     pub async fn get(self, subject: &PreviewSubject<'_>) -> Result<Option<Vec<u8>>, Error> {
         let row = SystemRow::Preview.key(subject.id());
         let Some(preview) = self.store.metadata.get::<StoredPreview>(&row).await? else { return Ok(None) };
@@ -142,13 +145,57 @@ impl PreviewStore<'_> {
     /// Examines a page of previews. It deletes those that have expired or lost their version, and with `retries_bad_files` the
     /// records of files without a preview. Above 7/8 of the limit, it also deletes one in eight at random: reads leave no trace.
     pub async fn sweep(self, after: Option<RowKey>, retries_bad_files: bool) -> Result<SweptPreviews, Error> {
+        match self.sweep_page(after, retries_bad_files).await {
+            Err(Error::Metadata(error)) if error.is_undecodable() => {
+                tracing::warn!(%error, "all stored previews are deleted, because one of their rows is damaged");
+                self.clear().await
+            }
+            outcome => outcome,
+        }
+    }
+
+    /// Deletes all previews. The total goes last, so that the next sweep notices an interruption.
+    async fn clear(self) -> Result<SweptPreviews, Error> {
+        // The damaged description must outlast the chunks, and a request can add chunks meanwhile.
+        for kind in
+            [SystemRow::PreviewChunk, SystemRow::Preview, SystemRow::PreviewChunk, SystemRow::PreviewTotal]
+        {
+            while let rows = self.store.metadata.scan::<records::Empty>(kind.row(), None, PAGE).await?
+                && !rows.is_empty()
+            {
+                let mut transaction = Transaction::new();
+                rows.into_iter().for_each(|(row, _)| transaction.delete(row));
+                self.store.try_commit(transaction).await?;
+            }
+        }
+        Ok(SweptPreviews { deleted: 0, next: None })
+    }
+
+    /// Reads versions. One that is damaged or in an unreachable database counts as gone, so that it does not keep the others' previews.
+    async fn sources(self, rows: Vec<RowKey>) -> Vec<Option<Stored<records::Object>>> {
+        match self.store.metadata.get_all(rows.clone()).await {
+            Ok(versions) => versions,
+            Err(_) => join_all(rows.iter().map(async |row| self.store.metadata.get(row).await.ok()?)).await,
+        }
+    }
+
+    async fn sweep_page(
+        self,
+        after: Option<RowKey>,
+        retries_bad_files: bool,
+    ) -> Result<SweptPreviews, Error> {
+        let (bytes, is_first) = (self.bytes().await?, after.is_none());
         let page = self.store.metadata.scan::<StoredPreview>(SystemRow::Preview.row(), after, PAGE).await?;
         if page.is_empty() {
-            return Ok(SweptPreviews { deleted: 0, next: None });
+            return if is_first && bytes > 0 {
+                self.clear().await
+            } else {
+                Ok(SweptPreviews { deleted: 0, next: None })
+            };
         }
-        let sources = page.iter().map(|(_, preview)| preview.record.source.clone()).collect();
-        let versions = self.store.metadata.get_all::<records::Object>(sources).await?;
-        let (is_crowded, now) = (self.bytes().await? > self.bytes_max / 8 * 7, self.store.now());
+        let versions =
+            self.sources(page.iter().map(|(_, preview)| preview.record.source.clone()).collect()).await;
+        let (is_crowded, now) = (bytes > self.bytes_max / 8 * 7, self.store.now());
         let (next, mut lots, mut due) =
             (page.get(PAGE - 1).map(|(row, _)| row.clone()), [0; PAGE], Vec::new());
         self.store.entropy.fill(&mut lots);
