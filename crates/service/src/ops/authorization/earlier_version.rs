@@ -22,7 +22,8 @@ impl Authorizer<'_> {
         if let Some(target) = &mut target {
             target.state.object = Some(version.clone());
         }
-        let of_versions = RequiredPermission { action: "s3:GetObjectVersion", ..permission.clone() };
+        let of_versions = RequiredPermission { action: "s3:GetObjectVersion", ..permission.clone() }
+            .of_version(Some(version.head.version));
         let is_not_denied =
             self.with_request(&of_versions, target.as_ref(), change, &[], policy::is_not_denied);
         self.evaluate(permission, target.as_ref(), change).await?.filter(|_| is_not_denied).ok_or_else(|| {

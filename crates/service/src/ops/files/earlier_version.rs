@@ -38,10 +38,13 @@ impl FileLayer<'_> {
         let values =
             AccessValues { request: self.context.request, access: FileAccess::Object(operation, key) };
         let context = RequestContext { request: &values, operation: operation.name(), ..*self.context };
-        let permission = RequiredPermission::new(operation.action(), Some(&bucket.name), Some(&earlier_key));
         let authorizer = Authorizer { service: self.service, context: &context, buckets: &bucket.buckets };
-        authorizer.require_for_version(&permission, &entry.version.record).await?;
         let name = ObjectRef { bucket: bucket.name.clone(), key: object_key(key)?, version: None };
+        // The file may have been renamed since.
+        for key in [&earlier_key, &name.key] {
+            let permission = RequiredPermission::new(operation.action(), Some(&bucket.name), Some(key));
+            authorizer.require_for_version(&permission, &entry.version.record).await?;
+        }
         self.operate(&bucket, operation, key, async |call| {
             read(call, ReadableVersion::new(call, &name, (bucket.row.clone(), entry.version)).await?).await
         })
