@@ -121,14 +121,17 @@ def blocking(site: Site) -> None:
     equal(bob.dav.names(SHARED), ["again", "song"])
 
 
-@check("an export from before a handover does not give the home back")
+@check("an export from before a handover does not give the home back, and a home outlasts its heir")
 def old_export(site: Site) -> None:
-    ann, heir = site.person(), site.person()
+    ann, heir, other = site.person(), site.person(), site.person()
     ann.s3("PUT", "plan", b"first")
     site.place.type("holdall export before-handover")
     hand_over(ann, heir)
-    true(f"handed over to {heir.name}" in site.place.type("holdall apply before-handover/setup.toml", code=1), "the refusal")
-    equal((reads(ann, ann, "plan"), reads(heir, ann, "plan")), (403, 200))
+    site.place.type(f"holdall user hand-over {ann.home} --to {other.name}", code=1)
+    site.place.type(f"holdall user delete {heir.name} --force")
+    true("was handed over" in site.place.type("holdall apply before-handover/setup.toml", code=1), "the refusal")
+    site.place.type(f"holdall user hand-over {ann.home} --to {other.name}")
+    equal((reads(ann, ann, "plan"), reads(other, ann, "plan")), (403, 200))
 
 
 def handover(site: Site, point: str = "") -> None:
@@ -155,6 +158,9 @@ def handover(site: Site, point: str = "") -> None:
     hand_over(ann, heir)
     true("no files" in hand_over(ann, heir), "a repeated handover")
     equal((reads(ann, ann, "plan"), reads(visitor, ann, "plan")), (403, 403), "the former owner and its link")
+    share = heir.call("PUT", "files/shares", bucket=ann.home, key="plan", name=ann.name, access="change")
+    equal((reads(ann, ann, "plan"), reads(visitor, ann, "plan")), (200, 403), "a later share does not revive the link")
+    heir.call("DELETE", "files/shares", bucket=ann.home, key="plan", id=share["id"])
     ann.dav("PUT", "fresh", 201, b"new")
     equal([name for name in ann.dav.names() if not name.endswith("/")], ["fresh"])
     site.place.type(f"holdall user delete {ann.name} --force")
@@ -196,6 +202,21 @@ def heirs(site: Site) -> None:
     site.place.type("holdall user revoke renamed")
     equal(reads(reader, ann, "kept"), 403)
     equal(site.place.json(f"holdall user hand-over renamed --to {reader.name}")["buckets"], sorted([ann.home, heir.home, last.home]))
+
+
+@check("a Deny for versions applies by the present name of a file, and by the id of a version")
+def denied_versions(site: Site) -> None:
+    ann = site.person()
+    for body in (b"first", b"second"):
+        ann.s3("PUT", "old", body)
+    ann.dav("MOVE", "old", 201, to="new")
+    file = {"bucket": ann.home, "key": "new"}
+    query = {**file, "earlier": ann.call("POST", "files/versions", bucket=ann.home, key="new")["versions"][0]["id"]}
+    for key, version, status in [("new", "other", 200), ("new", "null", 403), ("old", "null", 403)]:
+        denial = {"Effect": "Deny", "Action": "s3:GetObjectVersion", "Resource": f"arn:aws:s3:::{ann.home}/{key}",
+                  "Condition": {"StringEquals": {"s3:VersionId": version}}}
+        iam(site, "put_user_policy", UserName=ann.name, PolicyName="own", PolicyDocument=json.dumps({"Version": "2012-10-17", "Statement": denial}))
+        equal(ann.request("GET", "/-/earlier/", query=query)[0], status, f"{key} {version}")
 
 
 if __name__ == "__main__":

@@ -63,13 +63,13 @@ Examples:
     /// Give the files of a user to another user, with their versions and shares
     #[command(after_help = "\
 The new owner finds the home among the team folders. The former owner gets an empty home, and its
-links into the old one stop working. Run this before you delete the user. After an interruption,
+links into the old one are deleted. Run this before you delete the user. After an interruption,
 repeat the command.
 
 Examples:
   holdall user hand-over alice --to bob")]
     HandOver {
-        /// Name of the user who owns the files
+        /// Name of the user who owns the files, or the bucket of a home that was handed over and has lost its owner
         name: String,
         /// Name of the new owner
         #[arg(long, value_name = "USER")]

@@ -5,7 +5,7 @@
 //!
 //! 1. The heir becomes a second owner. From now on, a handover to a third user is refused.
 //! 2. The shares get the heir as their owner, one by one. Each gives access before and after its commit.
-//! 3. The former owner loses the home.
+//! 3. The former owner loses the home, and its links into it.
 //!
 //! A start does nothing about an interruption. The home belongs to both users until the call is repeated.
 
@@ -17,6 +17,8 @@ use super::document::limit_exceeded;
 use super::home;
 use super::login;
 use super::share::ATTEMPTS_MAX;
+use super::share_link;
+use super::transaction::no_such;
 use crate::base::AccountId;
 use crate::base::BucketId;
 use crate::base::Lineage;
@@ -25,6 +27,7 @@ use crate::store::Transaction;
 use crate::store::UpdateError;
 use crate::store::file_keys;
 use crate::store::identity_keys;
+use crate::store::records::Compromise;
 use crate::store::records::FileShare;
 use crate::store::records::Login;
 use crate::store::records::SharedPath;
@@ -43,11 +46,9 @@ fn ownership_id(account: AccountId, user_id: &str, bucket: &str) -> String {
 }
 
 impl IamService {
-    /// Returns the name of the user to whom a home was handed over.
-    pub(crate) async fn heir_of(&self, home: &str) -> Result<Option<String>, Error> {
-        let Some(bucket) = self.store.buckets().get_by_name(home).await? else { return Ok(None) };
-        let mut shares = self.shares_of(bucket.record.id, "").await?.into_iter();
-        Ok(shares.find(|(_, share)| share.is_ownership()).map(|(_, share)| share.recipient))
+    /// Returns whether a home was ever handed over.
+    pub(crate) async fn is_handed_over(&self, account: AccountId, home: &str) -> Result<bool, Error> {
+        Ok(self.record::<Compromise>(&identity_keys::handed_over_home(account, home)).await?.is_some())
     }
 
     /// Returns the buckets of the home of a user, and of the homes that were handed over to it.
@@ -62,17 +63,28 @@ impl IamService {
     }
 }
 
-/// Gives the heir all homes that a user owns. Returns their buckets.
+/// Gives the heir all homes that a user owns. Returns their buckets. `from` can also be the bucket of a home that was handed over,
+/// and whose ownership has ended with that owner or with a deletion of the bucket.
 pub async fn hand_over(call: &IamContext<'_>, from: &Name, to: &Name) -> Result<Vec<String>, Error> {
     let (service, mut handed) = (call.service, Vec::new());
-    let former: User = call.begin().find(from).await?;
     let (heir, login) = login::find(&mut call.begin(), to).await?;
-    if former.id == heir.id {
-        return Err(Error::with(ErrorCode::InvalidInput, "The files belong to this user already."));
-    }
     if login.home.is_none() || service.load_user_by_name(call.account, to).await?.is_none() {
         let message = format!("The user {to} must be enabled and have a home to take over files.");
         return Err(Error::with(ErrorCode::InvalidInput, message));
+    }
+    if service.is_handed_over(call.account, from).await? {
+        let bucket =
+            service.store.buckets().get_by_name(from).await?.ok_or_else(|| no_such("bucket", from))?;
+        service.store.sharing().enable(&bucket).await.map_err(UpdateError::into_store_error)?;
+        HomeTransfer { call, former: &heir, heir: &heir, name: from, bucket: bucket.record.id }
+            .add_owner()
+            .await?;
+        call.context.entry(ACTION, &format!("arn:aws:s3:::{from} {to}")).changed();
+        return Ok(vec![from.to_string()]);
+    }
+    let former: User = call.begin().find(from).await?;
+    if former.id == heir.id {
+        return Err(Error::with(ErrorCode::InvalidInput, "The files belong to this user already."));
     }
     for name in service.owned_homes(call.account, &former.id).await? {
         let Some(bucket) = service.store.buckets().get_by_name(&name).await? else { continue };
@@ -135,7 +147,7 @@ impl HomeTransfer<'_> {
             let mut owners = shares.into_iter().filter_map(|(_, share)| share.owner);
             if let Some((other, _)) = owners.find(|(_, id)| *id != self.former.id && *id != self.heir.id) {
                 let message =
-                    format!("A handover of {} with {other} is unfinished. Repeat it first.", self.name);
+                    format!("{other} owns {}. If that handover is unfinished, repeat it first.", self.name);
                 return Err(Error::with(ErrorCode::EntityAlreadyExists, message));
             }
             transaction.put(file_keys::share(&id), &ownership);
@@ -188,7 +200,7 @@ impl HomeTransfer<'_> {
     async fn remove_owner(&self, from: &Name, to: &Name) -> Result<(), Error> {
         let call = self.call;
         let row = |user: &User| file_keys::share(&ownership_id(call.account, &user.id, self.name));
-        call.change(async |transaction| {
+        let links = call.change(async |transaction| {
             let heir: User = transaction.find(to).await?;
             let (mut user, mut login) = login::find(transaction, from).await?;
             if user.id != self.former.id || transaction.read::<FileShare>(row(&heir)).await?.is_none() {
@@ -201,8 +213,12 @@ impl HomeTransfer<'_> {
                 login::put(transaction, &user.id, &login);
             }
             transaction.delete(row(&user));
-            Ok(())
-        })
-        .await
+            transaction.put_row(
+                identity_keys::handed_over_home(call.account, self.name),
+                &Compromise(call.service.clock.now()),
+            );
+            share_link::delete_all(transaction, &user, Some(self.name)).await
+        });
+        links.await?.abort_uploads(call.service).await
     }
 }

@@ -9,6 +9,18 @@ use crate::s3::name::BucketName;
 /// Length of a policy text that needs as much memory as the result of [`compiled`].
 pub(super) const WEIGHT_BYTES: u64 = 224;
 
+/// What the owner of a home may do with it.
+pub(super) const ACTIONS: [&str; 8] = [
+    "s3:GetObject*",
+    "s3:PutObject*",
+    "s3:DeleteObject*",
+    "s3:AbortMultipartUpload",
+    "s3:ListMultipartUploadParts",
+    "s3:ListBucket*",
+    "s3:GetBucket*",
+    "s3:GetLifecycleConfiguration",
+];
+
 /// The parsed policy, and its text before, between and after the two names of the bucket.
 static TEMPLATE: LazyLock<Option<(PolicyDocument, [String; 3])>> = LazyLock::new(|| {
     const BUCKET: &str = "placeholder";
@@ -26,10 +38,7 @@ pub(super) fn text(bucket: &str) -> String {
             {
                 "Sid": "Home",
                 "Effect": "Allow",
-                "Action": [
-                    "s3:GetObject*", "s3:PutObject*", "s3:DeleteObject*", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts",
-                    "s3:ListBucket*", "s3:GetBucket*", "s3:GetLifecycleConfiguration",
-                ],
+                "Action": ACTIONS,
                 "Resource": [format!("arn:aws:s3:::{bucket}"), format!("arn:aws:s3:::{bucket}/*")],
             },
             {

@@ -65,7 +65,7 @@ async fn revoke_credentials(
         login::put(transaction, &user.id, &login);
         profile::remove_credentials(transaction, &user.name).await?;
         transaction.delete(identity_keys::app_passwords(call.account, &user.id));
-        let links = share_link::delete_all(transaction, &user).await?;
+        let links = share_link::delete_all(transaction, &user, None).await?;
         invitation::delete_all(transaction, &user.id, &user.arn(call.account)).await?;
         // A key or link that is being created also writes this row.
         transaction.put(&user);

@@ -15,6 +15,7 @@ use super::Error;
 use super::IamService;
 use super::RequestContext;
 use super::document::limit_exceeded;
+use super::home_policy;
 use super::id;
 use super::lineage::InheritedLimits;
 use super::load_caller::PolicySet;
@@ -74,6 +75,11 @@ fn policy(shares: &[ActiveShare]) -> String {
 fn statements(ActiveShare { share, expires, .. }: &ActiveShare) -> Vec<Value> {
     let FileShare { bucket, key, may_change, .. } = share;
     let bucket = format!("arn:aws:s3:::{bucket}");
+    if share.is_ownership() {
+        return vec![
+            json!({ "Effect": "Allow", "Action": home_policy::ACTIONS, "Resource": [format!("{bucket}/*"), bucket] }),
+        ];
+    }
     let pattern = literal(key) + if is_folder(key) { "*" } else { "" };
     let mut actions = vec!["s3:GetObject", "s3:GetObjectTagging"];
     actions.extend(CHANGES.iter().filter(|_| *may_change));

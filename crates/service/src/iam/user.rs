@@ -217,7 +217,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
         if let Some(key) = external::row_key(&user.id) {
             transaction.delete(key);
         }
-        let links = share_link::delete_all(transaction, &user).await?;
+        let links = share_link::delete_all(transaction, &user, None).await?;
         share::delete_all(transaction, &user.id).await?;
         profile::follow(transaction, name, None).await?;
         transaction.delete(identity_keys::sessions(account, &user.id));

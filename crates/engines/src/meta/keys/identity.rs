@@ -282,6 +282,11 @@ pub fn compromised_secret(fingerprint: u64) -> RowKey {
     SystemRow::Compromise.key(format_args!("secret/{fingerprint:016x}"))
 }
 
+/// Returns the key of a home that was handed over. The row outlasts its bucket and its owners.
+pub fn handed_over_home(account: AccountId, bucket: &str) -> RowKey {
+    SystemRow::Compromise.key(format_args!("home/{account}/{bucket}"))
+}
+
 /// Returns the key of the facts about a person of a directory or provider. With the first character of the id alone, it is
 /// the prefix of all people of one kind.
 pub fn external_user(person: &str) -> RowKey {

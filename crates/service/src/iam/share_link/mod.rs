@@ -315,15 +315,21 @@ pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
     DeletedLinks::default().with(&info.link).abort_uploads(call.service).await
 }
 
-/// Deletes the links of a user.
+/// Deletes the links of a user, or only those into one bucket.
 pub(super) async fn delete_all(
     transaction: &mut IamTransaction<'_>,
     user: &User,
+    bucket: Option<&str>,
 ) -> Result<DeletedLinks, Error> {
     let mut deleted = DeletedLinks::default();
     for id in ids(transaction, user).await? {
         // A damaged row must not keep its user from being deleted or revoked.
-        if let Ok(Some(link)) = transaction.call.service.record(&identity_keys::share_link(&id)).await {
+        if let Ok(Some(link)) =
+            transaction.call.service.record::<ShareLink>(&identity_keys::share_link(&id)).await
+        {
+            if bucket.is_some_and(|bucket| bucket != link.bucket) {
+                continue;
+            }
             deleted = deleted.with(&link);
         }
         transaction.delete(identity_keys::share_link(&id));

@@ -95,11 +95,10 @@ impl SetupRun<'_> {
     pub(super) async fn user(&mut self, wanted: &EntityEntry) -> Result<(), Error> {
         let (account, name) = (self.find_account(&wanted.account).await?.id, parse_name(&wanted.name)?);
         if let Some(home) = &wanted.home
-            && let Some(heir) = self.service.iam().heir_of(home).await?
+            && self.service.iam().is_handed_over(account, home).await?
         {
-            let reason = format!(
-                "{REFUSED} {home} was handed over to {heir}; remove it from the entry and its policies"
-            );
+            let reason =
+                format!("{REFUSED} {home} was handed over; remove it from the entry and its policies");
             self.add_change("user", &wanted.name, &reason);
             // Other entries can name a user who was deleted, so it returns, but without a password or any permission.
             if existing(user::get(&self.call("iam:GetUser", account)?, &name).await)?.is_none() {
