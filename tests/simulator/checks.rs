@@ -6,7 +6,6 @@ use serde_json::Value;
 
 use crate::buckets::DOCUMENTS;
 use crate::cable::Cable;
-use crate::chores;
 use crate::clients::LARGE_METADATA;
 use crate::harness::client::Client;
 use crate::harness::server::Server;
@@ -186,7 +185,7 @@ impl World<'_> {
         let names = elements(&success(site.client().get("/"))?, "Name");
         let mut expected: Vec<_> =
             self.model.buckets.iter().flatten().map(|bucket| bucket.name.clone()).collect();
-        expected.extend((self.model.chores_done > 0).then(|| chores::BUCKET.to_owned()));
+        expected.extend((self.model.chores_done > 0).then(|| self.chores_bucket()));
         expected.sort();
         ensure(names == expected, || format!("has the buckets {names:?}, not {expected:?}"))
     }

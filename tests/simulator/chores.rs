@@ -13,8 +13,8 @@ use crate::world::call;
 use crate::world::ensure;
 use crate::world::json_of;
 
-/// The bucket of the chores.
-pub const BUCKET: &str = "chores";
+/// Stands for the bucket of the present round.
+const BUCKET: &str = "chores";
 
 const TRUST: &str = r#"{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"000000000000"}}}"#;
 
@@ -41,15 +41,22 @@ fn lines() -> impl Iterator<Item = &'static str> {
 }
 
 impl World<'_> {
+    /// Each round has a bucket of its own, because no setup file can name a home that was handed over.
+    pub fn chores_bucket(&self) -> String {
+        format!("{BUCKET}-{}", self.model.chores_round)
+    }
+
     /// Plays the next lines. After the last one, the bucket is deleted, and they begin again.
     pub fn do_chores(&mut self, count: usize) -> Played {
         for line in lines().skip(self.model.chores_done).take(count) {
-            self.do_chore(line).map_err(|message| format!("{line:.80}: {message}"))?;
+            self.do_chore(&line.replace(BUCKET, &self.chores_bucket()))
+                .map_err(|message| format!("{line:.80}: {message}"))?;
             self.model.chores_done += 1;
         }
         if self.model.chores_done == lines().count() {
             self.model.chores_done = 0;
-            self.remove_bucket(BUCKET)?;
+            self.remove_bucket(&self.chores_bucket())?;
+            self.model.chores_round += 1;
         }
         Ok(true)
     }

@@ -137,6 +137,7 @@ pub struct Model {
     pub has_taken_over: bool,
     /// Number of lines of `chores.txt` that were played in the present round.
     pub chores_done: usize,
+    pub chores_round: usize,
     /// Number of times that some days have passed.
     pub jumps: usize,
     /// Ids of the requests that must have caused an event, by bucket and key, oldest first.
