@@ -78,7 +78,8 @@ class Provider(http.server.ThreadingHTTPServer):
 
     def token(self, algorithm: str = "RS256", **claims: Any) -> str:
         """Returns an ID token."""
-        claims = {"iss": self.issuer, "aud": "files", "sub": "u-1", "exp": int(time.time()) + 3600, "jti": str(uuid.uuid4()), **claims}
+        claims = {"iss": self.issuer, "aud": "files", "sub": "u-1", "iat": int(time.time()), "exp": int(time.time()) + 3600,
+                  "jti": str(uuid.uuid4()), **claims}
         message = ".".join(encode(json.dumps(part).encode()) for part in ({"alg": algorithm, "kid": algorithm}, claims)).encode()
         digest = HASHES.get(algorithm[2:], SHA256).new(message)
         signatures: dict[str, Callable[[], bytes]] = {
