@@ -146,7 +146,7 @@ pub async fn create(
 
 /// The replacement of the owner's key with the same id. All that derives from that key ends.
 #[derive(Clone, Copy)]
-pub(crate) struct KeyReplacement {
+pub(crate) struct SuccessorKey {
     pub(crate) is_active: bool,
 }
 
@@ -155,7 +155,7 @@ pub(crate) async fn put(
     call: &IamContext<'_>,
     owner: &TargetUser,
     new: &CreateAccessKeyInput,
-    replacement: Option<KeyReplacement>,
+    replacement: Option<SuccessorKey>,
 ) -> Result<CreatedAccessKey, Error> {
     if let Some(policy) = &new.policy {
         document::check(policy, PolicyType::Identity, POLICY_CHARS_MAX)?;

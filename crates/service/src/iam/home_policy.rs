@@ -9,7 +9,7 @@ use crate::s3::name::BucketName;
 /// Length of a policy text that needs as much memory as the result of [`compiled`].
 pub(super) const WEIGHT_BYTES: u64 = 224;
 
-/// What the owner of a home may do with it.
+/// The actions that the owner of a home is allowed.
 pub(super) const ACTIONS: [&str; 8] = [
     "s3:GetObject*",
     "s3:PutObject*",

@@ -232,10 +232,10 @@ impl<'a> SetupRun<'a> {
             if access_key::matches(&call, id, secret, wanted.policy.as_ref()).await? {
                 return Ok(());
             }
-            // A new policy must not enable a secret that somebody has disabled.
+            // A new policy must not enable a secret that was disabled.
             let old = access_key::get(&call, id).await?.1;
             let is_active = wanted.active.unwrap_or(old.is_active || !key.is_secret_of(&call, &old)?);
-            replacement = Some(access_key::KeyReplacement { is_active });
+            replacement = Some(access_key::SuccessorKey { is_active });
         }
         let new = access_key::CreateAccessKeyInput {
             given: Some((id.to_owned(), secret.clone())),
