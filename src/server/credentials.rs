@@ -14,7 +14,7 @@ use holdall_core::sys::entropy::random_text;
 use holdall_store::store;
 
 /// Name of the credentials file on the first volumes.
-pub(super) const NAME: &str = "credentials.toml";
+pub(super) const NAME: &str = store::CREDENTIALS_FILE;
 
 /// Number of volumes with a copy of the file.
 const COPIES: usize = 3;

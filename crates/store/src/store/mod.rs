@@ -126,6 +126,8 @@ pub use crate::local::membership::PrivateFile;
 pub use crate::local::membership::VolumeHealth;
 pub use crate::local::membership::VolumeState;
 pub use crate::local::membership::VolumeStatus;
+pub use crate::local::membership::secrets::CREDENTIALS_FILE;
+pub use crate::local::membership::secrets::KEY_FILE;
 pub use crate::meta::ReplicaStatus;
 pub use crate::meta::Role;
 pub use crate::resources::Error;

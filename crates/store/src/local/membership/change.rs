@@ -79,7 +79,12 @@ impl Membership {
         self.check_enough_left(&roster)?;
         self.check_metadata_elsewhere(&members, volume)?;
         let slots = self.slots_without(&members, volume, None);
-        self.commit_without_volume(&mut last_revision, &members, (slots, roster), volume)?;
+        self.commit_without_volume(&mut last_revision, (slots, roster), volume)?;
+        // A volume that is given up by force keeps everything, because its data may have to be salvaged.
+        if !force && let Err(error) = self.delete_secrets(slot) {
+            tracing::warn!(%volume, %error, "the removed volume may still have metadata and secrets");
+        }
+        self.detach_removed(slot);
         tracing::info!(%volume, "the volume was removed");
         Ok(())
     }
@@ -122,7 +127,8 @@ impl Membership {
         match state {
             VolumeState::Removed => {
                 let slots = self.slots_without(&members, old, Some(VolumeSlot::present(volume)));
-                self.commit_without_volume(&mut last_revision, &members, (slots, roster), old)?;
+                self.commit_without_volume(&mut last_revision, (slots, roster), old)?;
+                self.detach_removed(slot);
                 self.presence.lock().get_mut(id).since = self.clock.now();
             }
             _ => self.commit_with_volume(&mut last_revision, &members, roster, volume)?,
@@ -189,12 +195,10 @@ impl Membership {
         Ok(())
     }
 
-    /// Commits a roster in which `volume` is removed, and detaches the volume. If it voted on metadata,
-    /// commits no longer need its vote.
+    /// Commits a roster in which `volume` is removed. If it voted on metadata, commits no longer need its vote.
     fn commit_without_volume(
         &self,
         last_revision: &mut u64,
-        members: &VolumeMap,
         (slots, mut roster): (Vec<Arc<VolumeSlot>>, Roster),
         volume: VolumeId,
     ) -> Result<(), MembershipError> {
@@ -207,9 +211,6 @@ impl Membership {
             false => self.commit(last_revision, slots, roster)?,
         }
         self.presence.lock().remove(volume);
-        if let Some(slot) = members.slot(volume) {
-            self.detach_removed(slot);
-        }
         Ok(())
     }
 

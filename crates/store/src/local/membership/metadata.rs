@@ -14,9 +14,7 @@ use std::sync::Arc;
 use super::METADATA;
 use super::Membership;
 use super::MembershipError;
-use super::PrivateFile;
 use super::VolumeState;
-use super::change::WRITE_TIMEOUT;
 use crate::base::VolumeClass;
 use crate::base::VolumeId;
 use crate::base::VolumeRole;
@@ -25,9 +23,6 @@ use crate::local::VolumeSlot;
 use crate::meta::ReplicaPlace;
 use crate::meta::ReplicaStatus;
 use crate::meta::Role;
-use crate::resources::Error;
-use crate::sys::disk::create_private_file;
-use crate::sys::timer;
 use crate::volume::Roster;
 use crate::volume::RosterMember;
 use crate::volume::VOTERS_MAX;
@@ -89,8 +84,7 @@ impl Membership {
             }
             Role::Lagging { .. } | Role::Rebuilding { .. } => return Ok(true),
         }
-        let files = self.private_files.lock().clone();
-        files.into_iter().try_for_each(|file| write_private_file(members, candidate, file))?;
+        members.slot(candidate).map(|slot| self.give_private_files(slot)).transpose()?;
         let is_roster_first = members.roster().voters().count().is_multiple_of(2);
         if !replica.voter && !is_roster_first {
             self.meta.promote(&name)?;
@@ -185,21 +179,4 @@ impl Membership {
 /// Returns the name and the path of a volume's metadata replica.
 pub(super) fn replica_place(slot: &VolumeSlot) -> ReplicaPlace {
     ReplicaPlace::new(slot.id().to_string(), slot.path().join(METADATA))
-}
-
-/// Writes a private file of the voting volumes to a volume that is about to vote.
-fn write_private_file(members: &VolumeMap, volume: VolumeId, file: Arc<PrivateFile>) -> Result<(), Error> {
-    let Some(slot) = members.slot(volume) else { return Ok(()) };
-    let (name, path) = (file.name, slot.path().join(file.name));
-    let (done, written) = crossbeam_channel::bounded(1);
-    slot.pool.start(move || {
-        let _ = done.send(create_private_file(&path, file.text.as_bytes()));
-    })?;
-    match timer::receive_within(&written, WRITE_TIMEOUT) {
-        Ok(Err(error)) if error.kind() != std::io::ErrorKind::AlreadyExists => {
-            Err(Error::unavailable(format!("{volume} cannot keep {name}: {error}")))
-        }
-        Ok(_) => Ok(()),
-        Err(_) => Err(Error::unavailable(format!("{volume} does not answer"))),
-    }
 }

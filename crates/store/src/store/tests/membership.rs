@@ -143,7 +143,13 @@ async fn a_drained_volume_takes_no_copies_and_can_be_removed_when_empty() {
         let to = (0..2).map(|number| fixture.root(number).join(&shard)).find(|path| !path.exists()).unwrap();
         rename(&root.join(&shard), &to);
     }
+    let key = crate::store::PrivateFile { name: crate::store::KEY_FILE, text: "00".to_owned().into() };
+    crate::sys::disk::create_private_file(&root.join(key.name), key.text.as_bytes()).unwrap();
+    fixture.store.volumes().give_to_new_voters(key);
     fixture.store.volumes().remove(id, false).await.unwrap();
+    for name in [crate::store::KEY_FILE, crate::store::METADATA] {
+        assert!(!root.join(name).exists() && fixture.root(0).join(name).exists(), "{name}");
+    }
     assert_eq!(fixture.store.volumes().list().len(), 2);
     assert_eq!(fixture.roster_in(&fixture.root(0)).member(id).unwrap().state, VolumeState::Removed);
     let refused = fixture.store.volumes().undrain(id).await.unwrap_err();

@@ -1,0 +1,74 @@
+//! The files with secrets on the volumes: voters get them, and a drained volume loses them when it is removed.
+
+use std::io;
+use std::sync::Arc;
+
+use super::METADATA;
+use super::Membership;
+use super::change::WRITE_TIMEOUT;
+use crate::local::VolumeSlot;
+use crate::resources::Error;
+use crate::sys::disk::Disk;
+use crate::sys::disk::create_private_file;
+use crate::sys::disk::remove_tree;
+use crate::sys::timer;
+use crate::volume::Volume;
+
+/// Name of the file with the key ring of the deployment, as hexadecimal digits.
+pub const KEY_FILE: &str = "master-key.hex";
+
+/// Name of the file with generated root credentials.
+pub const CREDENTIALS_FILE: &str = "credentials.toml";
+
+impl Membership {
+    /// Writes the private files that a volume lacks.
+    pub(super) fn give_private_files(&self, slot: &VolumeSlot) -> Result<(), Error> {
+        let files = self.private_files.lock().clone();
+        files.into_iter().try_for_each(|file| {
+            on_volume(slot, &format!("keep {}", file.name), move |volume| {
+                match create_private_file(&volume.root().join(file.name), file.text.as_bytes()) {
+                    Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
+                    written => written,
+                }
+            })
+        })
+    }
+
+    /// Deletes the secrets and the metadata of a removed volume. It can have the last copy of a secret, so the voters get them first.
+    pub(super) fn delete_secrets(&self, removed: &VolumeSlot) -> Result<(), Error> {
+        let members = self.parts.members();
+        let voters = members.roster().voters().filter_map(|voter| members.slot(voter.volume));
+        let given = Vec::from_iter(voters.map(|slot| self.give_private_files(slot)));
+        given.into_iter().reduce(Result::or).unwrap_or_else(|| Err(Error::unavailable("no volume votes")))?;
+        let disk = Arc::clone(&self.disk);
+        on_volume(removed, "delete its secrets", move |volume| delete_from(disk.as_ref(), volume))
+    }
+}
+
+fn delete_from(disk: &dyn Disk, volume: &Volume) -> io::Result<()> {
+    let (root, names) = (volume.root(), disk.list(volume.root())?);
+    for name in names.iter().filter(|name| [KEY_FILE, CREDENTIALS_FILE].contains(&name.as_str())) {
+        disk.remove(&root.join(name))?;
+    }
+    remove_tree(&root.join(METADATA))?;
+    disk.sync_dir(root)
+}
+
+/// Runs `work` in the threads of a volume, if its disk is mounted.
+fn on_volume(
+    slot: &VolumeSlot,
+    action: &str,
+    work: impl FnOnce(&Volume) -> io::Result<()> + Send + 'static,
+) -> Result<(), Error> {
+    let (id, volume) = (slot.id(), slot.volume());
+    let (done, result) = crossbeam_channel::bounded(1);
+    slot.pool.start(move || {
+        let _ = done.send(volume.filter(|volume| volume.is_there()).map(|volume| work(&volume)));
+    })?;
+    match timer::receive_within(&result, WRITE_TIMEOUT) {
+        Ok(Some(result)) => {
+            result.map_err(|error| Error::unavailable(format!("{id} cannot {action}: {error}")))
+        }
+        Ok(None) | Err(_) => Err(Error::unavailable(format!("{id} does not answer"))),
+    }
+}
