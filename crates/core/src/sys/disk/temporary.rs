@@ -1,7 +1,7 @@
-//! The directory of a temporary server. Its files need no syncs and no preallocation, because no later process reads them.
+//! Temporary directories. The files of a temporary server need no syncs and no preallocation, because no later process reads them.
 //!
 //! The process locks the directory, and the kernel releases the lock when the process ends. So a directory without a lock belongs to a
-//! process that was killed, and the next temporary server of the same user deletes it.
+//! process that was killed, and the next server of the same user deletes it.
 
 use std::fs::DirBuilder;
 use std::fs::File;
@@ -38,7 +38,7 @@ impl TemporaryDirectory {
     /// Creates a directory in `parent` that only this user can open, and deletes those that killed processes have left there.
     pub fn create(parent: &Path) -> io::Result<Self> {
         let parent = parent.canonicalize()?;
-        remove_abandoned(&parent);
+        Self::remove_abandoned(&parent);
         loop {
             let letters =
                 random_text(&SystemEntropy, b"abcdefghijklmnopqrstuvwxyz0123456789", RANDOM_LETTERS);
@@ -49,6 +49,24 @@ impl TemporaryDirectory {
                 Ok(lock) if path.exists() => return Ok(Self { path, _lock: lock }),
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                 _ => {}
+            }
+        }
+    }
+
+    /// Deletes the directories that killed processes of this user have left in `parent`.
+    pub(in crate::sys) fn remove_abandoned(parent: &Path) {
+        let has_our_name =
+            |name: &str| name.strip_prefix(PREFIX).is_some_and(|rest| rest.len() == RANDOM_LETTERS);
+        let user = rustix::process::geteuid().as_raw();
+        for entry in std::fs::read_dir(parent).into_iter().flatten().flatten() {
+            // The metadata of an entry is that of a symbolic link, not of its target.
+            let is_ours = entry.file_name().to_str().is_some_and(has_our_name)
+                && entry.metadata().is_ok_and(|metadata| metadata.is_dir() && metadata.uid() == user);
+            if is_ours
+                && let Ok(lock) = File::open(entry.path())
+                && lock.try_lock().is_ok()
+            {
+                remove(&entry.path());
             }
         }
     }
@@ -89,23 +107,6 @@ fn remove(path: &Path) {
         (1..REMOVE_ATTEMPTS).fold(remove_tree(path), |last, _| last.or_else(|_| remove_tree(path)))
     {
         tracing::error!(path = %path.display(), %error, "the temporary directory cannot be deleted");
-    }
-}
-
-fn remove_abandoned(parent: &Path) {
-    let has_our_name =
-        |name: &str| name.strip_prefix(PREFIX).is_some_and(|rest| rest.len() == RANDOM_LETTERS);
-    let user = rustix::process::geteuid().as_raw();
-    for entry in std::fs::read_dir(parent).into_iter().flatten().flatten() {
-        // The metadata of an entry is that of a symbolic link, not of its target.
-        let is_ours = entry.file_name().to_str().is_some_and(has_our_name)
-            && entry.metadata().is_ok_and(|metadata| metadata.is_dir() && metadata.uid() == user);
-        if is_ours
-            && let Ok(lock) = File::open(entry.path())
-            && lock.try_lock().is_ok()
-        {
-            remove(&entry.path());
-        }
     }
 }
 
