@@ -105,6 +105,27 @@ def lost_metadata(_: None) -> None:
         record.compare()
 
 
+@check("a rollback of the metadata alone does not undo a rotation, and the restore of an earlier backup says that it does")
+def rollback(_: None) -> None:
+    with scratch() as (folder, ends):
+        place, copy = Place(folder / "site", ends), Place(folder / "copy", ends)
+        started(place)
+        key = place.new_key("ann", "s3:*")
+        place.type("holdall backup create $BACKUP")
+        earlier = place.json("holdall backup list $BACKUP")["backups"][0]["id"]
+        place.server.stop()
+        place.type("tar cf meta.tar disk*/meta")
+        place.server.start()
+        place.rotate_key()
+        place.type("holdall backup create $BACKUP")
+        true("was rotated after" in copy.type(f"holdall backup restore {place.variables['BACKUP']} --id {earlier} $VOLUMES"), "the note")
+        place.server.stop()
+        place.type("rm -r disk*/meta; tar xf meta.tar")
+        place.server.start()
+        copy.server.start()
+        equal([can_list(place, session_of(issuer, key)) for issuer in (copy, place)], [False, True])
+
+
 @check("the command reports generated root credentials, another user, and a key file that it cannot write")
 def obstacles(_: None) -> None:
     with scratch() as (folder, ends):
@@ -114,6 +135,9 @@ def obstacles(_: None) -> None:
         true("disk2/credentials.toml" in place.type(f"touch disk2/credentials.toml; {ROTATE}", code=1), "the generated credentials")
         place.type(f"{ROTATE} --keep-root-credentials; rm disk2/credentials.toml")
         true("disk1/master-key.hex" in place.type(f"mkdir disk1/master-key.new; {ROTATE}", code=1), "the file")
+        place.server.start()
+        true("disk1/master-key.hex cannot be written" in place.shell("holdall status").stdout, "the status")
+        place.server.stop()
         if os.geteuid() == 0:
             true("another user" in place.type(f"chown -R nobody $VOLUMES; {ROTATE}", code=1), "the owner")
 

@@ -223,6 +223,7 @@ fn start_on(
 ) -> Result<(RunningServer, StartupBanner), Error> {
     let (address, admin_address, website_address, console_address) = addresses;
     let is_moving = opened.check_moved()?;
+    holdall_core::sys::scratch::ScratchDirectory::remove_abandoned();
     let credential_files = opened.credential_files();
     let root =
         credentials::load_or_generate(&config.credentials, &credential_files, machine.entropy.as_ref())?;
@@ -232,7 +233,8 @@ fn start_on(
     banner.webdav = pages.webdav_address;
     let is_stopping = Arc::new(AtomicBool::new(false));
     let authenticator = admin_authenticator(config, &root, &machine);
-    let root = recovery::load_keys(config, (opened, &credential_files), root, (&store, &machine))?;
+    let (root, mut problems) =
+        recovery::load_keys(config, (opened, &credential_files), root, (&store, &machine))?;
     let tls = certificates.as_ref().map(|source| Arc::clone(&source.tls));
     if let Some(source) = &certificates
         && let Err(error) = runtime()?.block_on(source.load_stored(&store))
@@ -247,6 +249,7 @@ fn start_on(
         left_out.extend(default_buckets::create(&config.default_buckets, &service)?);
         banner.offer_invitation(|| first_administrator::invite(config, &service));
     }
+    problems.extend(left_out.iter().map(|why| format!("correct the settings and restart the server: {why}")));
     let targets = Arc::new(EventTargets::of_settings(&config.events.targets));
     let replication = ReplicationControl::new(&machine.clock);
     let live_settings = LiveSettings::new(config, &machine.metrics);
@@ -264,7 +267,7 @@ fn start_on(
     let access_logs = jobs::access_logs(&live_settings, &service, &store, &machine);
     let (registry, connect) = (jobs.registry(), migration::connect);
     let backend = Arc::new(ServerControl::new(&store, &service, registry, targets, replication, connect));
-    let state = admin_state(&store, &is_stopping, authenticator, backend).with_left_out(left_out);
+    let state = admin_state(&store, &is_stopping, authenticator, backend).with_start_problems(problems);
     let state = health.watch(state.with_pipeline(&pipeline));
     let public = pages.start(config, s3_listener, (&pipeline, state.clone()), &machine, tls.as_ref())?;
     let admin = admin::start(admin_listener, tls.filter(|_| config.tls.is_used_by_admin()), state);

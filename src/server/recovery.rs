@@ -13,6 +13,7 @@ use super::credentials::CredentialOrigin;
 use super::credentials::LoadedCredentials;
 use super::layout;
 use super::master_key;
+use super::master_key::LoadedRing;
 use super::master_key::OperatorKeys;
 use super::open_store;
 use super::plan::PlanError;
@@ -25,6 +26,7 @@ use holdall_core::auth::Secret;
 use holdall_core::auth::sign::Credentials;
 use holdall_core::config;
 use holdall_core::config::Config;
+use holdall_core::crypto::KeyRing;
 use holdall_core::crypto::MasterKey;
 use holdall_engines::meta::records::BackupSummary;
 use holdall_service::ops::RootCredentials;
@@ -41,6 +43,9 @@ use holdall_store::store::Store;
 const HELD: &str = "Lifecycle rules, the expiry of the trash, the archive, replication and events are held. If this deployment replaces \
                     its original, run `holdall adopt` after the start.";
 
+const ROTATED_SINCE: &str = "The key of the deployment was rotated after this backup, so an earlier key is in force again. If that one \
+                             has leaked, run `holdall deployment-key rotate` before the start.";
+
 /// The result of the restore of a whole backup.
 pub(crate) struct RestoredBackup {
     pub(crate) summary: BackupSummary,
@@ -50,16 +55,16 @@ pub(crate) struct RestoredBackup {
     pub(crate) skipped: u64,
 }
 
-/// Returns the root credentials with the master key, after the store has got what it needs of them. Refuses storage into which
-/// a backup is not completely restored, before a new master key is generated there.
+/// Returns the root credentials with the master key, and the problems of its files, after the store has got what it needs of them.
+/// Refuses storage into which a backup is not completely restored, before a new master key is generated there.
 pub(super) fn load_keys(
     config: &Config,
     (opened, files): (&OpenedStorage, &CredentialFiles),
     root: LoadedCredentials,
     (store, machine): (&Store, &Machine),
-) -> Result<RootCredentials, Error> {
+) -> Result<(RootCredentials, Vec<String>), Error> {
     check_restored(store)?;
-    let ring = opened.master_key(files, config, (store, machine))?;
+    let LoadedRing { ring, problems } = opened.master_key(files, config, (store, machine))?;
     let master_key = ring.master_key();
     let (sealing, operator) = (master_key.derive(RecoveryKeys::PURPOSE), config.credentials.clone());
     let seal = |text: &str| sealing.seal(text.as_bytes(), credentials::NAME, machine.entropy.as_ref());
@@ -75,7 +80,7 @@ pub(super) fn load_keys(
         ids: ring.ids(),
         codec: Box::new(OperatorKeys { credentials: operator, entropy: Arc::clone(&machine.entropy) }),
     });
-    Ok(RootCredentials { access_key: root.access_key, secret_key: root.secret_key, master_key })
+    Ok((RootCredentials { access_key: root.access_key, secret_key: root.secret_key, master_key }, problems))
 }
 
 /// Lets a server learn that it is deposed or outdated before it serves a request or runs a job. An unreachable standby or backup
@@ -112,6 +117,12 @@ pub(crate) fn restore_backup(
         notes.push(
             "The server needs the HOLDALL_MASTER_KEY that it had at the time of the backup.".to_owned(),
         );
+    }
+    // Damage to the latest backup can be the reason to restore an earlier one.
+    if let Ok(latest) = runtime.block_on(repository.manifest(None))
+        && KeyRing::count_in(&latest.stored_master_key) > KeyRing::count_in(&manifest.stored_master_key)
+    {
+        notes.push(ROTATED_SINCE.to_owned());
     }
     let root = key
         .ok()

@@ -188,7 +188,7 @@ impl OpenedStorage {
         files: &CredentialFiles,
         config: &Config,
         (store, machine): (&Store, &Machine),
-    ) -> Result<KeyRing, Error> {
+    ) -> Result<master_key::LoadedRing, Error> {
         let (credentials, entropy) = (&config.credentials, machine.entropy.as_ref());
         match self {
             Self::Volumes(opened) => {

@@ -112,8 +112,8 @@ pub struct AdminState {
     store: Weak<Store>,
     /// Checks for reads alone and for writes. Without them, `ready` decides.
     ready_for: Option<[ReadinessCheck; 2]>,
-    /// Why the server has started without something that its settings ask for.
-    left_out: Vec<String>,
+    /// Problems that the start has found. They last until a restart.
+    start_problems: Vec<String>,
 }
 
 impl AdminState {
@@ -136,7 +136,7 @@ impl AdminState {
             pipeline,
             store,
             ready_for: None,
-            left_out: Vec::new(),
+            start_problems: Vec::new(),
         }
     }
 
@@ -146,10 +146,10 @@ impl AdminState {
         Self { store: Arc::downgrade(store), ready_for: Some(ready_for), ..self }
     }
 
-    /// Makes the status name the settings that the start could not meet.
+    /// Makes the status name the problems that the start has found.
     #[doc(hidden)]
-    pub fn with_left_out(self, left_out: Vec<String>) -> Self {
-        Self { left_out, ..self }
+    pub fn with_start_problems(self, start_problems: Vec<String>) -> Self {
+        Self { start_problems, ..self }
     }
 
     /// Lets the gateway of this pipeline count and audit wrong credentials. Its rate limits do not apply here,

@@ -80,9 +80,7 @@ pub(super) async fn survey(state: &AdminState, names_objects: bool) -> Result<Fu
     if let Some(protection) = protection.as_mut().filter(|_| !names_objects) {
         protection.lost_objects.clear();
     }
-    let left_out =
-        state.left_out.iter().map(|why| format!("correct the settings and restart the server: {why}"));
-    survey.add_problems(ComponentKind::Deployment, "", left_out);
+    survey.add_problems(ComponentKind::Deployment, "", state.start_problems.iter().cloned());
     status.reasons = survey.reasons();
     status.healthy = status.reasons.is_empty();
     let components = state.registry.record(survey, SystemClock.now(), &state.metrics);

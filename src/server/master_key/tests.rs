@@ -6,9 +6,11 @@ use tempfile::TempDir;
 
 use super::*;
 use holdall_core::sys::clock::SystemClock;
+use holdall_core::sys::disk::read_private_file;
 use holdall_core::sys::entropy::seeded;
 use holdall_core::sys::metrics::Metrics;
 use holdall_engines::meta::Durability;
+use holdall_engines::meta::MetadataStore;
 use holdall_engines::meta::Options;
 use holdall_engines::meta::ReplicaPlace;
 
@@ -43,14 +45,14 @@ fn the_key_comes_back_without_the_metadata() {
         let key = load_or_generate(&meta, &places(&directory), &keys(own, None), &seeded());
         drop(meta);
         std::fs::remove_dir_all(directory.path().join("meta")).unwrap();
-        key.map(|ring| ring.master_key())
+        key.map(|loaded| loaded.ring.master_key())
     };
     let sealed = find(None).unwrap().seal(b"secret", "p", &seeded());
     for own in [None, Some(1), Some(1)] {
         assert_eq!(find(own).unwrap().open(&sealed, "p").unwrap().as_slice(), b"secret", "{own:?}");
     }
     assert!(find(Some(2)).is_err(), "the file is sealed as well");
-    std::fs::remove_file(directory.path().join(FILE)).unwrap();
+    std::fs::remove_file(directory.path().join(KEY_FILE)).unwrap();
     let (absent, meta) = (CredentialFiles { may_generate: false, ..places(&directory) }, open(&directory));
     assert!(load_or_generate(&meta, &absent, &keys(None, None), &seeded()).is_err());
 }
@@ -60,7 +62,8 @@ fn the_key_stays_whatever_it_is_sealed_under() {
     let directory = TempDir::new().unwrap();
     let meta = open(&directory);
     let find = |own, old| {
-        load_or_generate(&meta, &places(&directory), &keys(own, old), &seeded()).map(|ring| ring.master_key())
+        load_or_generate(&meta, &places(&directory), &keys(own, old), &seeded())
+            .map(|loaded| loaded.ring.master_key())
     };
     let sealed = find(None, None).unwrap().seal(b"secret", "p", &seeded());
     let steps = [(None, None), (Some(1), None), (Some(1), None), (Some(2), Some(1)), (Some(2), None)];
@@ -84,7 +87,7 @@ fn no_volume_keeps_the_plain_key_after_it_is_sealed() {
     load_or_generate(&meta, &places(&volumes[0]), &keys(None, None), &seeded()).unwrap();
     load_or_generate(&meta, &all, &keys(Some(1), None), &seeded()).unwrap();
     let sealed = Some(private_file(&meta).unwrap().unwrap().text.to_string());
-    let found = volumes.each_ref().map(|volume| std::fs::read_to_string(volume.path().join(FILE)).ok());
+    let found = volumes.each_ref().map(|volume| std::fs::read_to_string(volume.path().join(KEY_FILE)).ok());
     assert_eq!(found, [sealed.clone(), None, sealed.clone(), sealed.clone(), sealed]);
 }
 
@@ -96,15 +99,18 @@ fn neither_an_outdated_file_nor_an_outdated_row_destroys_a_later_key() {
     let (outdated, empty, sealing) = (open(&absent), open(&rebuilt), keys(Some(1), None));
     let old = load_or_generate(&outdated, &both, &keys(None, None), &entropy).unwrap();
     let new = rotate(&open(&present), &places(&present), &sealing, &entropy).unwrap();
-    assert!(new.extends(&old));
+    assert!(new.extends(&old.ring));
     assert!(
         load_or_generate(&empty, &both, &keys(None, None), &entropy).is_err(),
         "only the old key is unsealed"
     );
-    assert_eq!(load_or_generate(&empty, &both, &sealing, &entropy).unwrap().ids(), new.ids());
-    let later = read_private_file(&present.path().join(FILE)).unwrap();
-    load_or_generate(&outdated, &both, &keys(None, None), &entropy).unwrap();
-    assert_eq!(read_private_file(&present.path().join(KEPT_FILE)).unwrap(), later);
+    assert_eq!(load_or_generate(&empty, &both, &sealing, &entropy).unwrap().ring.ids(), new.ids());
+    let later = read_private_file(&present.path().join(KEY_FILE)).unwrap();
+    assert_eq!(load_or_generate(&outdated, &both, &keys(None, None), &entropy).unwrap().problems.len(), 2);
+    assert!(rotate(&outdated, &both, &keys(None, None), &entropy).is_err());
+    assert_eq!(read_private_file(&present.path().join(KEY_FILE)).unwrap(), later);
+    let LoadedRing { ring, problems } = load_or_generate(&outdated, &both, &sealing, &entropy).unwrap();
+    assert_eq!((ring.ids(), problems), (new.ids(), Vec::new()), "the rotation is in force again");
 }
 
 #[test]
@@ -118,4 +124,18 @@ fn a_rotation_after_a_rollback_of_the_metadata_takes_the_later_key_back() {
         let ring = rotate(&outdated, &files, &none, &entropy).unwrap();
         assert!(ring.extends(&later) && ring.ids().len() == count);
     }
+}
+
+#[test]
+fn the_keys_of_another_history_only_decrypt() {
+    let ([own, other], entropy, none) =
+        ([(); 2].map(|()| TempDir::new().unwrap()), seeded(), keys(None, None));
+    let both = CredentialFiles { roots: vec![own.path().into(), other.path().into()], may_generate: true };
+    let (meta, diverged) = (open(&own), open(&other));
+    load_or_generate(&meta, &both, &none, &entropy).unwrap();
+    let current = rotate(&meta, &places(&own), &none, &entropy).unwrap();
+    let [_, foreign] = [(); 2].map(|()| rotate(&diverged, &places(&other), &none, &entropy).unwrap());
+    let ids = load_or_generate(&meta, &both, &none, &entropy).unwrap().ring.ids();
+    assert_eq!(ids.last(), current.ids().last());
+    assert!(foreign.ids().iter().all(|id| ids.contains(id)));
 }
