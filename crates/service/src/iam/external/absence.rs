@@ -32,6 +32,7 @@ fn last_seen(claims: &Tags) -> Option<Timestamp> {
 fn seen_at(claims: &Tags, time: Option<Timestamp>) -> Tags {
     claims
         .iter()
+        .filter(|(name, _)| name != SEEN_KEY)
         .cloned()
         .chain(time.map(|time| (SEEN_KEY.to_owned(), time.as_millis().to_string())))
         .collect()
@@ -71,12 +72,16 @@ impl IamService {
         record(last).await
     }
 
-    /// Suspends all who are absent for too long. For people without a recorded sign-in, the time begins now.
+    /// Suspends all who are absent for too long. For people without a recorded sign-in, or with one in the future, the time begins now.
     pub(super) async fn suspend_absent(&self) -> Result<(), Error> {
         let Some(limit) = self.sources.absence_limit else { return Ok(()) };
         let (now, mut changes) = (self.clock.now(), Vec::new());
+        // Sync clients delete the shares of a suspended owner, so a wrong clock must suspend nobody.
+        if self.store.holds().doubts_clock().await? {
+            return Ok(());
+        }
         let check = |_: &_, row: ExternalUser| {
-            let new = match last_seen(&row.claims) {
+            let new = match last_seen(&row.claims).filter(|last| *last <= now.plus(INTERVAL_MAX)) {
                 None => ExternalUser { claims: seen_at(&row.claims, Some(now)), ..row.clone() },
                 Some(last) if !row.is_gone && last.plus(limit + limit / RECORDS_MAX) <= now => {
                     ExternalUser { is_gone: true, ..row.clone() }

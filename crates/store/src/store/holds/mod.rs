@@ -55,6 +55,15 @@ impl Holds<'_> {
         Ok(can_be_held(job) && self.list().await?.iter().any(|hold| hold.jobs.iter().any(|held| held == job)))
     }
 
+    /// Returns whether the clock has jumped, and neither enough time nor an operator has confirmed it.
+    pub async fn doubts_clock(self) -> Result<bool, Error> {
+        self.check_clock().await?;
+        self.check_against_database().await?;
+        let is_jump =
+            |hold: &JobHold| matches!(hold.cause, HoldCause::ClockJump { .. }) && !hold.jobs.is_empty();
+        Ok(self.list().await?.iter().any(is_jump))
+    }
+
     /// Returns whether this may be a copy that runs beside its original, and that no operator has adopted.
     pub async fn awaits_adoption(self) -> Result<bool, Error> {
         Ok(self

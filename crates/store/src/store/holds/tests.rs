@@ -24,6 +24,7 @@ async fn a_jump_in_either_direction_holds_only_the_jobs_that_expire_data() {
     for (hours, is_held) in [(1, false), (-1, false), (24, true), (-24, true)] {
         let fixture = started_after(hours).await;
         assert_eq!(fixture.store.holds().is_held("trash").await.unwrap(), is_held, "{hours}");
+        assert_eq!(fixture.store.holds().doubts_clock().await.unwrap(), is_held, "{hours}");
         assert!(!fixture.store.holds().is_held("replication").await.unwrap());
     }
 }
