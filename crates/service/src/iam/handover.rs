@@ -86,8 +86,12 @@ pub async fn hand_over(call: &IamContext<'_>, from: &Name, to: &Name) -> Result<
     if former.id == heir.id {
         return Err(Error::with(ErrorCode::InvalidInput, "The files belong to this user already."));
     }
+    let mut deleted = Vec::new();
     for name in service.owned_homes(call.account, &former.id).await? {
-        let Some(bucket) = service.store.buckets().get_by_name(&name).await? else { continue };
+        let Some(bucket) = service.store.buckets().get_by_name(&name).await? else {
+            deleted.extend(service.store.trash().deleted_buckets(Some(&name)).await?.first().map(|_| name));
+            continue;
+        };
         service.store.sharing().enable(&bucket).await.map_err(UpdateError::into_store_error)?;
         let home = HomeTransfer { call, former: &former, heir: &heir, name: &name, bucket: bucket.record.id };
         home.add_owner().await?;
@@ -99,6 +103,13 @@ pub async fn hand_over(call: &IamContext<'_>, from: &Name, to: &Name) -> Result<
         home.pass_shares().await?;
         call.context.entry(ACTION, &format!("arn:aws:s3:::{name} {to}")).changed();
         handed.push(name);
+    }
+    if !deleted.is_empty() {
+        let message = format!(
+            "{} is deleted, and was not handed over. Bring it back with `holdall restore`, and repeat the command.",
+            deleted.join(", ")
+        );
+        return Err(Error::with(ErrorCode::NoSuchEntity, message));
     }
     Ok(handed)
 }
