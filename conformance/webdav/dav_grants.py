@@ -20,10 +20,10 @@ from s3 import Client
 SHARED = "Shared with me/"
 
 
-def iam(site: Site, action: str, **parameters: str) -> None:
+def iam(site: Site, action: str, **parameters: str) -> dict[str, object]:
     """Calls IAM as the root user."""
     client = Session(*ROOT).client("iam", "us-east-1", endpoint_url=f"http://127.0.0.1:{site.server.port}")
-    getattr(client, action)(**parameters)
+    return dict(getattr(client, action)(**parameters))
 
 
 def cautious(site: Site) -> Person:
@@ -125,6 +125,7 @@ def blocking(site: Site) -> None:
 def old_export(site: Site) -> None:
     ann, heir, other = site.person(), site.person(), site.person()
     ann.s3("PUT", "plan", b"first")
+    ann.call("POST", "keys")
     site.place.type("holdall export before-handover")
     hand_over(ann, heir)
     site.place.type(f"holdall user hand-over {ann.home} --to {other.name}", code=1)
@@ -132,6 +133,9 @@ def old_export(site: Site) -> None:
     true("was handed over" in site.place.type("holdall apply before-handover/setup.toml", code=1), "the refusal")
     site.place.type(f"holdall user hand-over {ann.home} --to {other.name}")
     equal((reads(ann, ann, "plan"), reads(other, ann, "plan")), (403, 200))
+    site.place.type(f"holdall user delete {ann.name} --force")
+    site.place.type("holdall apply before-handover/setup.toml", code=1)
+    equal(iam(site, "list_access_keys", UserName=ann.name)["AccessKeyMetadata"], [], "the keys of the former owner")
 
 
 def handover(site: Site, point: str = "") -> None:

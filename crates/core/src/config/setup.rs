@@ -151,6 +151,10 @@ pub struct Key {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub renewed_after: Option<String>,
+    /// Digest with which an export states that the user had this secret.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub exported: Option<String>,
     /// End, name and description of a new key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
@@ -241,6 +245,7 @@ impl Key {
             policy: None,
             active: None,
             renewed_after: None,
+            exported: None,
             expires: None,
             name: String::new(),
             description: String::new(),

@@ -168,6 +168,9 @@ impl IamService {
         if profile.display_name.is_some() || profile.email.is_some() {
             export.leave_out("display names and e-mail addresses");
         }
+        if profile.asks_first || !profile.blocked.is_empty() {
+            export.leave_out("blocked senders, and the choice to accept shares first");
+        }
         let passwords =
             self.record::<AppPasswords>(&identity_keys::app_passwords(account.id, &user.id)).await?;
         passwords.iter().flat_map(|passwords| &passwords.0).for_each(|_| export.leave_out("app passwords"));
@@ -237,6 +240,7 @@ impl IamService {
                     (key.policies.into_iter().next(), (!key.is_active).then_some(false));
                 entry.renewed_after =
                     self.revocation_time(account.id, entry.user.as_deref().unwrap_or_default()).await?;
+                entry.exported = self.export_digest(account.id, &entry).await?;
                 entry.expires = key.expires.map(date::iso);
                 (entry.name, entry.description) = (key.name, key.description);
                 export.setup.keys.push(entry);

@@ -239,3 +239,26 @@ async fn only_a_new_secret_enables_a_disabled_key() {
         assert_eq!(server.reads(&caller("OWN", secret, None)).await, works);
     }
 }
+
+#[actix_rt::test]
+async fn an_export_restores_a_deleted_key_only_on_request_or_with_its_deleted_user() {
+    let server = Server::with_file().await;
+    for (name, deletes_user) in [("ann", false), ("bob", true)] {
+        server.apply(reader(name, &Value::Null)).await.unwrap();
+        server.administer("CreateAccessKey", &[("UserName", name)]).await;
+        let mut file = server.exported().await;
+        file["key"].as_array_mut().unwrap().retain(|key| key["user"] == name);
+        let [id, secret] =
+            ["access_key", "secret_key"].map(|field| file["key"][0][field].as_str().unwrap().to_owned());
+        server.administer("DeleteAccessKey", &[("UserName", name), ("AccessKeyId", &id)]).await;
+        let changes = server.apply(file.clone()).await.unwrap();
+        assert!(changes.iter().any(|change| setup::is_refusal(change)), "{changes:?}");
+        assert!(!server.reads(&caller(&id, &secret, None)).await);
+        match deletes_user {
+            true => server.remove_person(name).await,
+            false => file["key"][0]["exported"] = Value::Null,
+        }
+        server.apply(file).await.unwrap();
+        assert!(server.reads(&caller(&id, &secret, None)).await, "{name}");
+    }
+}

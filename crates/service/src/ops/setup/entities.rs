@@ -100,13 +100,7 @@ impl SetupRun<'_> {
             let reason =
                 format!("{REFUSED} {home} was handed over; remove it from the entry and its policies");
             self.add_change("user", &wanted.name, &reason);
-            // Other entries can name a user who was deleted, so it returns, but without a password or any permission.
-            if existing(user::get(&self.call("iam:GetUser", account)?, &name).await)?.is_none() {
-                user::create(&self.call("iam:CreateUser", account)?, &user::CreateUserInput::named(name))
-                    .await?;
-                self.add_change("user", &wanted.name, "created without permissions");
-            }
-            return Ok(());
+            return self.former_owner(account, &name).await;
         }
         let current = match existing(user::get(&self.call("iam:GetUser", account)?, &name).await)? {
             Some(current) => {
@@ -141,6 +135,17 @@ impl SetupRun<'_> {
         }
         self.set_policies::<records::User>(account, &name, wanted).await?;
         self.login(account, &name, wanted.clone()).await
+    }
+
+    /// Creates the deleted former owner of a home, because other entries can name that user. It gets no password, key or permission.
+    async fn former_owner(&mut self, account: AccountId, name: &Name) -> Result<(), Error> {
+        self.refused_users.push((account, name.clone()));
+        if existing(user::get(&self.call("iam:GetUser", account)?, name).await)?.is_none() {
+            let new = user::CreateUserInput::named(name.clone());
+            user::create(&self.call("iam:CreateUser", account)?, &new).await?;
+            self.add_change("user", name, "created without credentials and permissions");
+        }
+        Ok(())
     }
 
     /// Gives a user the password and the home of its entry, where it has none.
