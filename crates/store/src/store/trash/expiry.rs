@@ -8,6 +8,7 @@ use crate::meta::Expect;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::records::BucketTrash;
 use crate::meta::records::TrashExpiry;
@@ -23,6 +24,11 @@ pub(super) const BATCH: usize = 500;
 
 /// Number of parts from which a transaction takes no further entry.
 const PARTS_PER_COMMIT: usize = 2000;
+
+/// Returns whether an entry has a lock in force that a failback has removed from the bucket, because the other site never got it.
+fn is_locked(TrashEntry { name, version }: &TrashEntry, now: Timestamp) -> bool {
+    name.id.has(TrashFlags::COMPARED) && version.record.body.is_locked(now, false)
+}
 
 impl Trash<'_> {
     /// Returns the id and the name of the next bucket that has entries, in the order of ids. It may have been deleted.
@@ -45,25 +51,45 @@ impl Trash<'_> {
             }
             None => (Duration::ZERO, None),
         };
-        let mut surplus = match bytes_max {
+        let surplus = match bytes_max {
             Some(bytes_max) => self.size(id).await?.bytes.saturating_sub(bytes_max),
             None => 0,
         };
-        let (now, mut due) = (self.store.clock.now(), Vec::new());
-        for (row, expiry) in self.store.metadata.scan::<TrashExpiry>(trash::by_time(id), None, BATCH).await? {
-            let name = TrashKey::of_time_row(&row)
-                .ok_or_else(|| Error::internal("read the trash", row.describe()))?;
-            if surplus == 0 && expiry.record.expires.max(name.id.at.plus(keep)) > now {
-                break;
-            }
-            let Some(entry) = self.entry(&name).await? else { break };
-            surplus = surplus.saturating_sub(entry.counted_bytes());
-            due.push(entry);
-        }
+        let due = self.due_entries(id, keep, surplus).await?;
         let horizon = due.last().map(|entry| entry.name.id.at);
         let deleted = self.delete_entries(&due, horizon).await?;
         self.store.audit().audit_emptying("ExpireTrash", name, deleted);
         Ok(deleted)
+    }
+
+    /// Returns a batch of the oldest entries that have expired, or that make up a surplus of bytes.
+    async fn due_entries(
+        self,
+        id: BucketId,
+        keep: Duration,
+        mut surplus: u64,
+    ) -> Result<Vec<TrashEntry>, Error> {
+        let (now, mut due, mut after) = (self.store.clock.now(), Vec::new(), None);
+        loop {
+            let rows = self.store.metadata.scan::<TrashExpiry>(trash::by_time(id), after, BATCH).await?;
+            after = rows.get(BATCH - 1).map(|(row, _)| row.clone());
+            for (row, expiry) in rows {
+                let name = TrashKey::of_time_row(&row)
+                    .ok_or_else(|| Error::internal("read the trash", row.describe()))?;
+                if due.len() == BATCH
+                    || surplus == 0 && expiry.record.expires.max(name.id.at.plus(keep)) > now
+                {
+                    return Ok(due);
+                }
+                let Some(entry) = self.entry(&name).await? else { return Ok(due) };
+                // A locked entry does not count against the limit, or it would displace all later ones.
+                surplus = surplus.saturating_sub(entry.counted_bytes());
+                due.extend((!is_locked(&entry, now)).then_some(entry));
+            }
+            if after.is_none() {
+                return Ok(due);
+            }
+        }
     }
 
     /// Deletes entries of one bucket, and moves its horizon forward to this time.

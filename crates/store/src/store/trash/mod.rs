@@ -12,6 +12,7 @@
 //! - The entries of a bucket expire in the order of time, and the horizon moves in the same commit. So every change after
 //!   [`Trash::complete_since`] has an entry, unless an administrator has emptied its prefix or it was thinned out.
 //! - An entry expires no earlier than the setting said when it was written. Only a size limit or an emptying is faster.
+//! - A locked version that a failback has removed stays behind the horizon until its lock ends.
 
 pub mod buckets;
 pub(in crate::store) mod budgets;

@@ -3,8 +3,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::entries::write_rows;
+use super::expiry::BATCH;
 use crate::base::Timestamp;
+use crate::meta::Transaction;
+use crate::meta::keys::trash::TrashFlags;
+use crate::meta::keys::trash::TrashKey;
+use crate::meta::keys::trash::TrashKind;
 use crate::meta::records::BucketTrash;
+use crate::meta::records::TrashExpiry;
 use crate::meta::records::TrashSize;
 use crate::s3::name::BucketName;
 use crate::store::Bucket;
@@ -110,4 +117,29 @@ async fn a_deleted_bucket_stays_as_long_as_it_has_entries() {
         assert_eq!(trash.deleted_buckets(None).await.unwrap().len(), remaining);
         expire(&fixture, &bucket).await;
     }
+}
+
+#[tokio::test]
+async fn a_locked_version_that_a_failback_has_removed_outlasts_later_entries() {
+    let (fixture, bucket) = with_trash(Duration::from_millis(1)).await;
+    let (trash, mut transaction) = (fixture.store.trash(), Transaction::new());
+    fixture.put(&bucket, "key", b"").await;
+    let mut held =
+        fixture.store.objects().all_versions(bucket.record.id, "key").await.unwrap().remove(0).record;
+    held.body.legal_hold = Some(true);
+    let expiry = TrashExpiry { expires: fixture.store.now(), bucket: bucket.record.name.clone() };
+    for _ in 0..=BATCH {
+        let id = trash.with_flags(TrashFlags::COMPARED).new_id(TrashKind::Removed);
+        write_rows(
+            &mut transaction,
+            &TrashKey { bucket: bucket.record.id, key: "held".to_owned(), id },
+            &held,
+            &expiry,
+        );
+    }
+    assert!(fixture.store.try_commit(transaction).await.unwrap());
+    moment(&fixture).await;
+    fixture.delete(&bucket, "key").await;
+    assert_eq!(expire(&fixture, &bucket).await, 1);
+    assert_eq!(trash.size(bucket.record.id).await.unwrap().entries, BATCH as u64 + 1);
 }
