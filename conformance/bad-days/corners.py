@@ -58,11 +58,13 @@ def erase(_: None) -> None:
         true("1 entry" in place.type("holdall trash empty photos/private --yes --deleted"), "the entry is deleted")
         configure(place, "/photos", "versioning", VERSIONING.replace(b"Enabled", b"Suspended"))
         record.put("null", 100)
+        record.put("null", 200)
         record.delete(["null"])
         place.server.stop()
         records = [json.loads(line) for line in audit.read_text().splitlines() if '"deleted"' in line]
         resources = [found.get("fields", found)["resource"].removeprefix("arn:aws:s3:::photos/") for found in records]
         equal(resources, ["private", "private*", "null"], "the audit records")
+        equal(["photos/null" in line for line in audit.read_text().splitlines() if '"overwritten"' in line], [True], "the overwrites")
 
 
 @check("erasing exactly one key keeps the others that begin with it")

@@ -9,6 +9,14 @@ use crate::store::objects::versioned_key::VersionedKey;
 /// Target of the audit records of changes in the log.
 pub const CHANGES: &str = "holdall::audit::changes";
 
+/// A version that has left its bucket.
+#[derive(Clone, Copy)]
+pub(super) enum AuditedRemoval {
+    Deleted(VersionId),
+    /// An object with the same version id has taken its place.
+    Overwritten(VersionId),
+}
+
 /// The writer of audit records for permanent deletes.
 #[derive(Clone, Copy)]
 pub struct DeleteAudit<'a> {
@@ -41,7 +49,7 @@ impl DeleteAudit<'_> {
     pub(super) fn audit_delete(
         self,
         versioned_key: &VersionedKey<'_>,
-        version: VersionId,
+        removal: AuditedRemoval,
         cause: &ChangeOrigin,
     ) {
         let (bucket, key) = (versioned_key.bucket(), versioned_key.key.as_str());
@@ -50,6 +58,10 @@ impl DeleteAudit<'_> {
                 (operation.name(), identity.caller(), *address, Some(*id))
             }
             ChangeOrigin::Server => ("Lifecycle", None, None, None),
+        };
+        let (version, message) = match removal {
+            AuditedRemoval::Deleted(version) => (version, "deleted"),
+            AuditedRemoval::Overwritten(version) => (version, "overwritten"),
         };
         tracing::info!(
             target: CHANGES,
@@ -63,7 +75,7 @@ impl DeleteAudit<'_> {
             version = %version,
             in_trash = matches!(self.store.trash().keep_of(bucket), Ok(Some(_))),
             code = "OK",
-            "deleted"
+            "{message}"
         );
     }
 

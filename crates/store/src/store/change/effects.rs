@@ -12,7 +12,6 @@ use std::time::Duration;
 
 use super::Cause;
 use super::KeyChange;
-use crate::base::VersionId;
 use crate::base::VolumeClass;
 use crate::meta::ColumnFamily;
 use crate::meta::Expect;
@@ -28,6 +27,7 @@ use crate::store::ChangeOrigin;
 use crate::store::Error;
 use crate::store::Object;
 use crate::store::Store;
+use crate::store::audit::AuditedRemoval;
 use crate::store::blobs::recode::enqueue_recodes;
 use crate::store::folder_marks;
 use crate::store::jobs::events::ObjectChange;
@@ -276,8 +276,14 @@ impl<'a> KeyChange<'a> {
         self.release(record, kind, if is_withdrawn { TrashFlags::WITHDRAWN } else { TrashFlags::empty() })
             .await?;
         let Some(origin) = self.cause.origin() else { return Ok(()) };
-        if removal != Removal::Overwritten && !is_rename && store.audit().audits_deletes() {
-            self.attempt.deleted.push(record.head.version);
+        if store.audit().audits_deletes() {
+            let version = record.head.version;
+            self.attempt.deleted.extend(match removal {
+                Removal::Overwritten => {
+                    (!record.head.is_delete_marker).then_some(AuditedRemoval::Overwritten(version))
+                }
+                _ => (!is_rename).then_some(AuditedRemoval::Deleted(version)),
+            });
         }
         if removal == Removal::Deleted {
             store.late_writes().note_change(self.rows(), row);
@@ -427,9 +433,14 @@ impl<'a> KeyChange<'a> {
 }
 
 /// Does the effects that are no rows.
-pub(super) fn after_commit(store: &Store, key: &VersionedKey<'_>, cause: Cause<'_>, deleted: &[VersionId]) {
+pub(super) fn after_commit(
+    store: &Store,
+    key: &VersionedKey<'_>,
+    cause: Cause<'_>,
+    deleted: &[AuditedRemoval],
+) {
     if let Some(origin) = cause.origin() {
-        deleted.iter().for_each(|version| store.audit().audit_delete(key, *version, origin));
+        deleted.iter().for_each(|removal| store.audit().audit_delete(key, *removal, origin));
     }
 }
 

@@ -23,12 +23,12 @@ use super::ChangeOrigin;
 use super::ObjectIndex;
 use super::Store;
 use super::UpdateError;
+use super::audit::AuditedRemoval;
 use super::commit::CommitOutcome;
 use super::commit::StagedBlobs;
 use super::folder_marks;
 use super::objects::versioned_key::VersionedKey;
 use crate::base::Timestamp;
-use crate::base::VersionId;
 use crate::meta::Expect;
 use crate::meta::Transaction;
 
@@ -82,7 +82,7 @@ struct ChangeAttempt {
     /// `true` if it renames a temporary file to its real name. A refusal would leave that name without a file.
     leaves_temporary_name: bool,
     /// Versions for the audit log.
-    deleted: Vec<VersionId>,
+    deleted: Vec<AuditedRemoval>,
 }
 
 impl<'a> Cause<'a> {
