@@ -34,16 +34,9 @@ pub(super) async fn objects(
     let request = Request::new("GET", bucket, "").with("list-type", "2").with("encoding-type", "url");
     let token = after.map_or("", |(token, _)| token.as_str());
     let request = request.with_optional("prefix", prefix).with_optional("continuation-token", token);
-    let mut page = server.document(request).await?;
-    for object in page.children.iter_mut().filter(|child| child.name == "Contents") {
-        "Version".clone_into(&mut object.name);
-    }
-    let (mut versions, _) = version_list::read(&page);
-    for version in &mut versions {
-        (version.id, version.is_latest) = ("null".to_owned(), true);
-    }
-    let token = page.text_of("NextContinuationToken").filter(|_| is_truncated(&page));
-    checked(&page, (versions, token.map(|token| (token.to_owned(), String::new()))))
+    let page = server.document(request).await?;
+    let version_list::ObjectPage { objects, next, .. } = version_list::read_objects(&page);
+    checked(&page, (objects, next.map(|token| (token, String::new()))))
 }
 
 fn is_truncated(page: &Element) -> bool {

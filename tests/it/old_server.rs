@@ -100,9 +100,49 @@ fn objects_that_have_not_arrived_are_read_from_the_old_server() {
     let public = r#"{"Version":"2012-10-17","Statement":{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::bkt/*"}}"#;
     assert_eq!(here.put("/bkt?policy", public).status, 204);
     assert_eq!(anonymous().body.len(), content.len());
-    assert!(!here.get("/bkt").text().contains("<Key>"), "listings show what has arrived");
+    let arrived = here.request("GET", "/bkt").header("x-holdall-read-through", "off").send();
+    assert!(!arrived.text().contains("<Key>") && here.get("/bkt").text().contains("<Key>a b/ü</Key>"));
     let local = here.request("GET", target).header("x-holdall-read-through", "off").send();
     assert_eq!(error(&local), (404, "NoSuchKey".to_owned()));
+}
+
+/// Returns the keys and common prefixes of all pages.
+fn listed(client: &Client, query: &str) -> Vec<String> {
+    let mut names = Vec::<String>::new();
+    loop {
+        let page =
+            client.get(&format!("/bkt?{query}&marker={}", names.last().map_or("", String::as_str))).text();
+        let starts =
+            ["<Key>", "<CommonPrefixes><Prefix>"].into_iter().flat_map(|tag| page.split(tag).skip(1));
+        let mut found = Vec::from_iter(starts.map(|rest| rest.split('<').next().unwrap().to_owned()));
+        found.sort();
+        assert!(!found.is_empty(), "{page}");
+        names.extend(found);
+        if !page.contains("<IsTruncated>true") {
+            return names;
+        }
+    }
+}
+
+#[test]
+fn listings_have_the_objects_of_both_servers_or_fail() {
+    let (old, _new, there, here) = start();
+    enable_versions(&[&there, &here]);
+    for (client, keys) in [(&there, "a b c d/1 d/2 e f g h/1 k"), (&here, "c d/3 i j")] {
+        keys.split(' ').for_each(|key| assert_eq!(client.put(&format!("/bkt/{key}"), keys).status, 200));
+    }
+    for key in ["e", "f", "g"] {
+        assert_eq!(here.request("DELETE", &format!("/bkt/{key}")).send().status, 204);
+    }
+    for size in [1, 2, 3, 1000] {
+        let names = |query: &str| listed(&here, &format!("max-keys={size}{query}")).join(" ");
+        assert_eq!(names(""), "a b c d/1 d/2 d/3 h/1 i j k");
+        assert_eq!(names("&delimiter=/"), "a b c d/ h/ i j k");
+        assert_eq!(names("&prefix=d/"), "d/1 d/2 d/3");
+    }
+    assert!(here.get("/bkt?list-type=2&prefix=c").text().contains("<Size>9</Size>"), "the object here");
+    drop(old);
+    assert_eq!(here.get("/bkt").status, 503);
 }
 
 #[test]

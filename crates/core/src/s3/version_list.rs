@@ -1,4 +1,4 @@
-//! Pages of ListObjectVersions, as clients of other servers read them.
+//! Pages of ListObjectVersions and ListObjectsV2, as clients of other servers read them.
 
 use super::date;
 use super::tagging::Tags;
@@ -31,11 +31,13 @@ pub type Marker = (String, String);
 
 /// Reads a page that was requested with `encoding-type=url`. Returns the versions, and the marker of the next page if there is one.
 pub fn read(page: &Element) -> (Vec<ListedVersion>, Option<Marker>) {
-    // Servers that do not know the parameter do not encode names.
-    let is_encoded = page.text_of("EncodingType") == Some("url");
-    let name = |text: &str| if is_encoded { decoded(text) } else { text.to_owned() };
-    let mut versions: Vec<ListedVersion> =
-        page.children.iter().filter_map(|element| version(element, name)).collect();
+    let name = name_decoder(page);
+    let mut versions: Vec<ListedVersion> = page
+        .children
+        .iter()
+        .filter(|element| element.name != "Contents")
+        .filter_map(|element| version(element, name))
+        .collect();
     // Some servers list delete markers behind all versions.
     versions.sort_by(|left, right| (&left.key, !left.is_latest).cmp(&(&right.key, !right.is_latest)));
     let next = page.text_of("NextKeyMarker").filter(|_| page.text_of("IsTruncated") == Some("true"));
@@ -43,9 +45,42 @@ pub fn read(page: &Element) -> (Vec<ListedVersion>, Option<Marker>) {
     (versions, next.map(|key| (name(key), next_version)))
 }
 
+/// A page of ListObjectsV2.
+pub struct ObjectPage {
+    /// The objects, as null versions.
+    pub objects: Vec<ListedVersion>,
+    pub common_prefixes: Vec<String>,
+    /// Continuation token of the next page.
+    pub next: Option<String>,
+}
+
+/// Like [`read`], for ListObjectsV2.
+pub fn read_objects(page: &Element) -> ObjectPage {
+    let name = name_decoder(page);
+    let null = |object| ListedVersion { id: "null".to_owned(), is_latest: true, ..object };
+    let mut objects =
+        Vec::from_iter(page.all("Contents").filter_map(|element| version(element, name)).map(null));
+    objects.sort_by(|left, right| left.key.cmp(&right.key));
+    let next = page.text_of("NextContinuationToken").filter(|_| page.text_of("IsTruncated") == Some("true"));
+    ObjectPage {
+        objects,
+        common_prefixes: page
+            .all("CommonPrefixes")
+            .filter_map(|element| element.text_of("Prefix"))
+            .map(name)
+            .collect(),
+        next: next.map(str::to_owned),
+    }
+}
+
+/// Servers that do not know `encoding-type` do not encode names.
+fn name_decoder(page: &Element) -> fn(&str) -> String {
+    if page.text_of("EncodingType") == Some("url") { decoded } else { str::to_owned }
+}
+
 fn version(element: &Element, name: impl Fn(&str) -> String) -> Option<ListedVersion> {
     let is_delete_marker = match element.name.as_str() {
-        "Version" => false,
+        "Version" | "Contents" => false,
         "DeleteMarker" => true,
         _ => return None,
     };

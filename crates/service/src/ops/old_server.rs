@@ -73,6 +73,16 @@ pub type OldServerFuture<'a> = Pin<Box<dyn Future<Output = Result<OldServerRespo
 pub trait OldServerClient: Send + Sync {
     /// Sends a request. It ends with an error if the server does not answer in time.
     fn send<'a>(&'a self, request: OldServerRequest<'a>) -> OldServerFuture<'a>;
+
+    /// Sends a GET request with these parameters to a bucket. Returns `None` if this client cannot do that.
+    #[doc(hidden)]
+    fn list<'a>(
+        &'a self,
+        _bucket: &'a str,
+        _query: &'a [(&'static str, &'a str)],
+    ) -> Option<OldServerFuture<'a>> {
+        None
+    }
 }
 
 /// Client of the old server.
@@ -102,17 +112,32 @@ impl OldServerTransport {
         let sent = sent.with_headers(headers.map(|(name, value)| text_header(name, value)));
         sent.with_headers([text_header(READ_THROUGH_HEADER, FORWARDED)]).encode()
     }
-}
 
-impl OldServerClient for OldServerTransport {
-    fn send<'a>(&'a self, request: OldServerRequest<'a>) -> OldServerFuture<'a> {
+    fn send_with_retries<'a>(&'a self, request: impl Fn() -> OutgoingRequest + 'a) -> OldServerFuture<'a> {
         Box::pin(async move {
-            let attempt = async || match self.client.request(&self.server, self.request(&request)).await? {
+            let attempt = async || match self.client.request(&self.server, request()).await? {
                 response if is_transient(response.status, "") => response.success().await,
                 response => Ok(response),
             };
             within(TIMEOUT, Retries::QUICK.run(attempt)).await.map_err(|error| self.server.describe(error))
         })
+    }
+}
+
+impl OldServerClient for OldServerTransport {
+    fn send<'a>(&'a self, request: OldServerRequest<'a>) -> OldServerFuture<'a> {
+        self.send_with_retries(move || self.request(&request))
+    }
+
+    fn list<'a>(
+        &'a self,
+        bucket: &'a str,
+        query: &'a [(&'static str, &'a str)],
+    ) -> Option<OldServerFuture<'a>> {
+        Some(self.send_with_retries(move || {
+            let request = S3Request { query: query.to_vec(), ..S3Request::new("GET", bucket, "") };
+            request.with_headers([text_header(READ_THROUGH_HEADER, FORWARDED)]).encode()
+        }))
     }
 }
 
@@ -193,6 +218,12 @@ impl OldServer {
         answer
     }
 
+    /// Requests a page of a listing. The metric leaves it out, because it shows whether objects still need this server.
+    pub(super) async fn list(&self, bucket: &str, query: &[(&'static str, &str)]) -> Result<Answer, Error> {
+        let Some(response) = self.client.list(bucket, query) else { return Ok(Answer::Missing) };
+        Self::answer(response, "GET", None).await.map_err(|failure| self.to_error(&failure))
+    }
+
     /// Returns the error for a response that cannot be read.
     pub(super) fn unreadable(&self, reason: impl Into<String>) -> Error {
         self.to_error(&Failure::Other(reason.into()))
@@ -213,7 +244,15 @@ impl OldServer {
 
     async fn exchange(&self, request: OldServerRequest<'_>) -> Result<Answer, Failure> {
         let (method, object) = (request.method, request.object);
-        let response = self.client.send(request).await.map_err(Failure::Other)?;
+        Self::answer(self.client.send(request), method, object).await
+    }
+
+    async fn answer(
+        response: OldServerFuture<'_>,
+        method: &str,
+        object: Option<&ObjectRef>,
+    ) -> Result<Answer, Failure> {
+        let response = response.await.map_err(Failure::Other)?;
         match response.status {
             200..300 | 304 => return Ok(Answer::Done(response)),
             404 => return Ok(Answer::Missing),
@@ -294,11 +333,21 @@ impl Service {
         context: &RequestContext<'_>,
         object: &ObjectRef,
     ) -> Result<Option<&OldServer>, Error> {
+        self.old_server_at(context, &object.bucket, object.key.as_str()).await
+    }
+
+    /// The same for a key or a prefix.
+    pub(super) async fn old_server_at(
+        &self,
+        context: &RequestContext<'_>,
+        bucket: &BucketName,
+        path: &str,
+    ) -> Result<Option<&OldServer>, Error> {
         let Some(old_server) = self.old_server.as_deref() else { return Ok(None) };
-        if is_only_about_here(context) || !is_plain_path(object.key.as_str()) {
+        if is_only_about_here(context) || !(path.is_empty() || is_plain_path(path)) {
             return Ok(None);
         }
-        let bucket = &self.bucket(&object.bucket).await?.record;
+        let bucket = &self.bucket(bucket).await?.record;
         let is_imported = bucket.owner == MAIN_CANONICAL_ID && configured::<BucketIsLocal>(bucket)?.is_none();
         Ok(is_imported.then_some(old_server))
     }

@@ -93,6 +93,7 @@ use shared_mode::SharedMode;
 
 pub use crate::meta::Expect;
 pub use crate::meta::ListItem;
+pub use crate::meta::ListPage;
 pub use crate::meta::ListQuery;
 pub use crate::meta::ListVersionsQuery;
 pub use crate::meta::RowKey;

@@ -1,5 +1,6 @@
 //! ListObjects, version 1 (<https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListObjects.html>).
 
+use super::list_not_arrived;
 use super::listed_metadata;
 use super::listed_metadata::ListedMetadata;
 use super::listed_metadata::ListedParts;
@@ -64,7 +65,10 @@ pub(super) async fn page(
         return Ok(Output { items, is_truncated: false, next_marker: None, owner: None, metadata });
     }
     let query = ListQuery { prefix: input.prefix.clone(), delimiter: input.delimiter.clone(), after, limit };
-    let mut page = call.store().objects().list(bucket.record.id, query).await?;
+    let mut page = match call.service.has_old_server() {
+        true => Box::pin(list_not_arrived::page(call, &input.bucket, query)).await?,
+        false => call.store().objects().list(bucket.record.id, query).await?,
+    };
     let access_control = call.service.access_control(&bucket).await?;
     let owner = (!access_control.acls_enabled()).then(|| access_control.owner().to_owned());
     let entries = page.items.iter().map(|item| match item {

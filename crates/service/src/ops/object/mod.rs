@@ -13,6 +13,7 @@ pub mod encryption;
 pub mod get;
 pub mod head;
 pub mod list;
+mod list_not_arrived;
 pub mod list_v2;
 pub mod list_versions;
 pub mod listed_metadata;

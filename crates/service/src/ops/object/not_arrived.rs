@@ -132,7 +132,7 @@ pub(super) fn key_headers(key: &CustomerKey) -> [(&'static str, String); 3] {
 }
 
 /// Returns the error of a read that the old server refuses.
-fn read_error(refusal: &ErrorReply) -> Error {
+pub(super) fn read_error(refusal: &ErrorReply) -> Error {
     match refusal.response.status {
         405 => ["allow", "last-modified", "x-amz-delete-marker", "x-amz-version-id"].into_iter().fold(
             Error::new(ErrorCode::MethodNotAllowed),
