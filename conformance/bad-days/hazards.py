@@ -222,6 +222,29 @@ def fast_clock(_: None) -> None:
         place.type("holdall trash restore photos/deleted")
 
 
+@check("a rebuild of the metadata finds archived objects, sets an incomplete one aside, and holds the archive")
+def rebuilt_archive(_: None) -> None:
+    with scratch() as (folder, ends), Minio(folder) as minio:
+        place = Place(folder / "first", ends)
+        record = started(place, HOLDALL_TRASH="1d", **archive_settings(minio))
+        record.put("cold", 200_000, headers=COLD | {"x-amz-server-side-encryption": "AES256"})
+        record.put("replaced", 200_000, headers=COLD)
+        record.put_parts("film", COLD)
+        until("the moves", lambda: not part_files(place))
+        record.put("replaced", 300_000)
+        place.server.stop()
+        rebuild = "holdall check --rebuild-metadata --yes $VOLUMES"
+        true("archive.*" in place.type(f"rm -r disk*/meta; HOLDALL_ARCHIVE_SECRET_KEY=mistyped {rebuild}", code=2), "the way out")
+        aside = re.findall(r"recovered-[0-9a-f]+", place.type(rebuild))[0]
+        place.server.start()
+        del record.objects["film"]
+        record.compare()
+        equal([len(ask(place.client(), "GET", f"/{aside}/{key}")[1]) for key, _, _ in place.client().list(aside)], [5 << 20, 200_000])
+        until("the hold", lambda: paused_jobs(place) == {"archive"})
+        place.type("holdall adopt --yes")
+        place.check()
+
+
 @check("archived content outlasts a delete marker, a deletion after a backup, and a trial of that backup")
 def archived(_: None) -> None:
     with scratch() as (folder, ends), Minio(folder) as minio:

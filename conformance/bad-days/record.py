@@ -74,10 +74,10 @@ class Record:
         ask(client or self.connect(), "PUT", f"/{self.bucket}/{key}", None, body, {"x-amz-meta-colour": colour, **(headers or {})})
         self.objects[key] = Written(md5(body), colour)
 
-    def put_parts(self, key: str) -> None:
+    def put_parts(self, key: str, headers: dict[str, str] | None = None) -> None:
         """Writes an object with two parts."""
         client, path, bodies, parts = self.connect(), f"/{self.bucket}/{key}", [random.randbytes(5 << 20), random.randbytes(900)], ""
-        upload = without_namespace(ask(client, "POST", path, {"uploads": ""})[1]).findtext("UploadId")
+        upload = without_namespace(ask(client, "POST", path, {"uploads": ""}, headers=headers)[1]).findtext("UploadId")
         for number, body in enumerate(bodies, 1):
             etag = ask(client, "PUT", path, {"partNumber": str(number), "uploadId": upload}, body)[0]["etag"]
             parts += f"<Part><PartNumber>{number}</PartNumber><ETag>{etag}</ETag></Part>"

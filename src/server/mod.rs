@@ -42,7 +42,7 @@ pub(crate) mod reload;
 mod remembered;
 mod reports;
 mod roster;
-mod services;
+pub(crate) mod services;
 mod sign_in;
 mod sockets;
 mod storage;

@@ -37,7 +37,7 @@ pub(super) enum Dependency {
 }
 
 /// Returns the archive, if the settings name one. `class` is the storage class of the objects there.
-pub(super) fn archive(
+pub(crate) fn archive(
     settings: &config::Archive,
     class: Option<&str>,
     machine: &Machine,

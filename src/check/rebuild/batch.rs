@@ -99,7 +99,15 @@ impl<'a> RowBatch<'a> {
         let mut opened = HashSet::new();
         for (row, found_blob) in newest {
             match found_blob.owner.part {
-                None => self.put_object(&mut transaction, row, found_blob, rebuilt)?,
+                None => {
+                    self.add_blob_reference(&mut transaction, &found_blob, &row);
+                    self.put_object(
+                        &mut transaction,
+                        &found_blob.owner.clone(),
+                        &object_of(found_blob),
+                        rebuilt,
+                    )?;
+                }
                 Some((upload, number)) => {
                     let upload = upload_of(&found_blob.owner, upload);
                     if opened.insert(upload.id) {
@@ -124,7 +132,7 @@ impl<'a> RowBatch<'a> {
         rebuilt.superseded += 1;
     }
 
-    fn record_bucket(&mut self, owner: &BlobOwner) {
+    pub(super) fn record_bucket(&mut self, owner: &BlobOwner) {
         let first = owner.begun;
         let bucket = self.buckets.entry(owner.bucket).or_insert_with(|| RebuiltBucket {
             name: owner.bucket_name.clone(),
@@ -134,36 +142,33 @@ impl<'a> RowBatch<'a> {
         bucket.first = bucket.first.min(first);
     }
 
-    fn put_object(
+    /// Gives the key of `owner` to the newer of this object and the existing one, and sets the other aside.
+    pub(super) fn put_object(
         &self,
         transaction: &mut Transaction,
-        row: RowKey,
-        found_blob: FoundBlob,
+        owner: &BlobOwner,
+        object: &Object,
         rebuilt: &mut Rebuilt,
     ) -> Result<(), Error> {
-        let bucket = found_blob.owner.bucket;
-        let size = found_blob.length as i64;
-        match self.meta.get::<Object>(&row, ReadLevel::Any)?.into_option() {
+        let (row, size) = (keys::current(owner.bucket, &owner.key), object.head.size);
+        match self.meta.get::<Object>(&row, ReadLevel::Any)?.into_option().map(|stored| stored.record) {
             None => {
-                transaction.count(bucket, UsageDelta::new(1, size));
+                transaction.count(owner.bucket, UsageDelta::new(1, size as i64));
                 rebuilt.objects += 1;
-                rebuilt.bytes += found_blob.length;
+                rebuilt.bytes += size;
             }
             Some(existing) => {
-                let Object { head, body } = &existing.record;
-                let Layout::Blob(other) = body.layout else { return Ok(()) };
-                if !is_newer(&found_blob, head.modified, other) {
-                    self.supersede(transaction, found_blob, rebuilt);
+                rebuilt.superseded += 1;
+                if age_order(object) <= age_order(&existing) {
+                    self.recovered.keep(transaction, &owner.bucket_name, &row, object);
                     return Ok(());
                 }
-                rebuilt.superseded += 1;
-                self.recovered.keep(transaction, &found_blob.owner.bucket_name, &row, &existing.record);
-                transaction.count(bucket, UsageDelta::new(0, size - head.size as i64));
-                rebuilt.bytes = rebuilt.bytes - head.size + found_blob.length;
+                self.recovered.keep(transaction, &owner.bucket_name, &row, &existing);
+                transaction.count(owner.bucket, UsageDelta::new(0, size as i64 - existing.head.size as i64));
+                rebuilt.bytes = rebuilt.bytes - existing.head.size + size;
             }
         }
-        self.add_blob_reference(transaction, &found_blob, &row);
-        transaction.put(row, &object_of(found_blob));
+        transaction.put(row, object);
         Ok(())
     }
 
@@ -221,13 +226,18 @@ fn row_of(owner: &BlobOwner) -> RowKey {
 }
 
 /// Returns whether bucket name and key are valid. No client could request an object with invalid names.
-fn is_usable(owner: &BlobOwner) -> bool {
+pub(super) fn is_usable(owner: &BlobOwner) -> bool {
     BucketName::new(&owner.bucket_name).is_ok() && ObjectKey::new(owner.key.as_str()).is_ok()
 }
 
 /// Returns whether a blob is newer than the existing one. If both have the same date, the id decides.
 fn is_newer(found_blob: &FoundBlob, existing: Timestamp, blob: BlobId) -> bool {
     (found_blob.created, found_blob.blob) > (existing, blob)
+}
+
+/// Orders objects as [`is_newer`] orders their blobs.
+const fn age_order(object: &Object) -> (Timestamp, Option<BlobId>) {
+    (object.head.modified, if let Layout::Blob(blob) = object.body.layout { Some(blob) } else { None })
 }
 
 fn leave_out_part(owner: &BlobOwner, blob: BlobId, rebuilt: &mut Rebuilt) {
@@ -241,7 +251,7 @@ fn drop_blob(transaction: &mut Transaction, blob: BlobId, row: &RowKey) {
     transaction.delete(keys::repair(blob));
 }
 
-fn object_of(found_blob: FoundBlob) -> Object {
+pub(super) fn object_of(found_blob: FoundBlob) -> Object {
     let FoundBlob { blob, length, md5, created, owner, .. } = found_blob;
     let checksum = owner.checksum.map(ObjectChecksum::full_object);
     Object {

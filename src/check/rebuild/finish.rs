@@ -260,26 +260,11 @@ impl Finish<'_, '_> {
         if object.head.size == size {
             return Ok(());
         }
-        (object.body.layout, object.body.checksum) =
-            (self.layout(&mut transaction, &entries), checksum_of(&entries));
-        object.head.checksum =
-            object.body.checksum.as_ref().map(|checksum| (checksum.checksum.algorithm(), checksum.kind));
+        join_parts(&mut transaction, &mut object, &entries, self.entropy);
         transaction.count(bucket, UsageDelta::new(0, (object.head.size - size) as i64));
         self.rebuilt.bytes += object.head.size - size;
         transaction.put(row, &object);
         commit(self.meta(), transaction)
-    }
-
-    /// Returns the layout of an object with these parts, and adds its manifest to the transaction if it needs one.
-    fn layout(&self, transaction: &mut Transaction, entries: &[PartEntry]) -> Layout {
-        if entries.len() <= records::PARTS_IN_ROW_MAX {
-            return Layout::Parts(entries.to_vec());
-        }
-        let mut id = [0; 16];
-        self.entropy.fill(&mut id);
-        let id = BlobId::from_bytes(id);
-        transaction.put_inline(id, &records::encode_manifest(entries));
-        Layout::Manifest { id, count: entries.len() as u16 }
     }
 
     fn complete(&mut self, row: RowKey, candidate: Candidate) -> Result<(), Error> {
@@ -287,7 +272,7 @@ impl Finish<'_, '_> {
         candidate.move_parts(&mut transaction, &row);
         let bucket = candidate.bucket;
         let entries = candidate.entries();
-        let layout = self.layout(&mut transaction, &entries);
+        let layout = layout(&mut transaction, &entries, self.entropy);
         let key = candidate.upload.key.clone();
         let object = candidate.object(&entries, layout);
         transaction.count(bucket, UsageDelta::new(1, object.head.size as i64));
@@ -405,10 +390,36 @@ impl Candidate {
     }
 }
 
-/// Returns the parts that the row of an object lists. The list is empty if they are in a manifest.
+/// Makes these parts the content of an object.
+pub(super) fn join_parts(
+    transaction: &mut Transaction,
+    Object { head, body }: &mut Object,
+    entries: &[PartEntry],
+    entropy: &dyn Entropy,
+) {
+    (body.layout, body.checksum) = (layout(transaction, entries, entropy), checksum_of(entries));
+    head.checksum = body.checksum.as_ref().map(|checksum| (checksum.checksum.algorithm(), checksum.kind));
+    head.etag = ETag::multipart(entries.iter().map(|part| part.md5));
+    head.size = entries.iter().map(|part| part.size).sum();
+}
+
+/// Returns the layout of an object with these parts, and adds its manifest to the transaction if it needs one.
+fn layout(transaction: &mut Transaction, entries: &[PartEntry], entropy: &dyn Entropy) -> Layout {
+    if entries.len() <= records::PARTS_IN_ROW_MAX {
+        return Layout::Parts(entries.to_vec());
+    }
+    let mut id = [0; 16];
+    entropy.fill(&mut id);
+    let id = BlobId::from_bytes(id);
+    transaction.put_inline(id, &records::encode_manifest(entries));
+    Layout::Manifest { id, count: entries.len() as u16 }
+}
+
+/// Returns the parts that the row of an object lists. The list is empty if they are in a manifest or in the archive.
 fn entries_of(Object { head, body }: &Object) -> Vec<PartEntry> {
     let checksum = body.checksum.as_ref().map(|checksum| checksum.checksum.clone());
     match &body.layout {
+        _ if body.archived.is_some() => Vec::new(),
         Layout::Blob(blob) => vec![PartEntry {
             number: 1,
             size: head.size,

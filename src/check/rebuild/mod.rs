@@ -10,6 +10,7 @@
 //! - If several part files have the same key, the newest one gets it, and the others go to a bucket of their own. Part files do not record deletions, so recently deleted objects may come back.
 //! - Transactions write all rows, including references, counters, and repair rows for blobs with missing copies.
 
+mod archive;
 mod batch;
 mod finish;
 mod place;
@@ -48,7 +49,8 @@ pub const MISSING: [&str; 7] = [
 ];
 
 /// Versions and settings that a rebuild cannot restore either. They are apart, because the length of [`MISSING`] is public.
-pub(crate) const MISSING_SETTINGS: [&str; 8] = [
+pub(crate) const MISSING_SETTINGS: [&str; 9] = [
+    "archived objects, unless this command has the `archive.*` settings of the server",
     "appends up to the inline limit: the object ends before the first of them. Of an append from before format 14, only the \
      appended bytes come back, as if they were the object",
     "renames: an object comes back under the key that it was written for",
@@ -169,6 +171,7 @@ pub fn run(
         }
         Ok::<(), Error>(())
     })?;
+    archive::run(&mut batch, options, config, progress, &mut rebuilt)?;
     finish::run(batch, options, config, &SystemEntropy, progress, &mut rebuilt)?;
     rebuilt.moved = database.put_in_place(&plan, opened.deployment)?;
     vote::set_voters(&opened, |member| plan.into.iter().any(|(name, _)| *name == member.to_string()))?;

@@ -3,6 +3,7 @@
 
 use std::cell::Cell;
 
+use holdall_core::base::BlobId;
 use holdall_core::base::BucketId;
 use holdall_core::base::MAIN_CANONICAL_ID;
 use holdall_core::base::Timestamp;
@@ -39,12 +40,21 @@ impl RecoveredBucket {
         format!("recovered-{:016x}", self.id.0)
     }
 
-    /// Moves an object of one part file here, with the reference that its blob has from `row`.
+    /// Moves an archived object here, or one of a single part file with the reference that its blob has from `row`.
     pub(super) fn keep(&self, transaction: &mut Transaction, bucket: &str, row: &RowKey, object: &Object) {
-        let (Layout::Blob(blob), Some(key)) = (&object.body.layout, keys::object_key(row)) else { return };
-        let new = keys::current(self.id, &new_key(bucket, &key, object.head.modified, &blob.to_string()));
-        transaction.delete(keys::blobref(*blob, row));
-        transaction.put_empty(keys::blobref(*blob, &new));
+        let Some(key) = keys::object_key(row) else { return };
+        let row_for = |id: BlobId| {
+            keys::current(self.id, &new_key(bucket, &key, object.head.modified, &id.to_string()))
+        };
+        let new = match (&object.body.archived, &object.body.layout) {
+            (Some(archived), _) => row_for(archived.id),
+            (None, Layout::Blob(blob)) => {
+                transaction.delete(keys::blobref(*blob, row));
+                transaction.put_empty(keys::blobref(*blob, &row_for(*blob)));
+                row_for(*blob)
+            }
+            (None, _) => return,
+        };
         transaction.count(self.id, UsageDelta::new(1, object.head.size as i64));
         let mut object = object.clone();
         MAIN_CANONICAL_ID.clone_into(&mut object.head.owner);

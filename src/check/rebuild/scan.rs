@@ -13,6 +13,7 @@ use holdall_engines::meta::records::BlobLocation;
 use holdall_engines::meta::records::BlobOwner;
 use holdall_engines::volume::Error;
 use holdall_engines::volume::PartName;
+use holdall_engines::volume::PartTail;
 use holdall_engines::volume::Volume;
 
 /// A blob with a valid copy and a readable owner section.
@@ -40,11 +41,22 @@ pub(super) struct Shard {
     pub(super) unknown: Vec<String>,
 }
 
-struct ScannedCopy {
-    length: u64,
-    md5: Md5Digest,
-    created: Timestamp,
-    owner: Option<BlobOwner>,
+impl FoundBlob {
+    /// Returns the blob that a tail describes, without copies. Returns `None` if its owner section is unreadable.
+    pub(super) fn of_tail(blob: BlobId, tail: &PartTail) -> Option<Self> {
+        let (footer, owner, stored) =
+            (tail.footer(), BlobOwner::decode(tail.blob_owner())?, tail.content_length());
+        let length = if owner.encryption.is_some() { opened_bytes(stored) } else { stored };
+        Some(Self {
+            blob,
+            length,
+            md5: footer.md5,
+            created: footer.created,
+            owner,
+            copies: 0,
+            location: None,
+        })
+    }
 }
 
 /// Reads all directories in order. Stops if the receiver is closed.
@@ -67,13 +79,13 @@ fn read(volumes: &[Arc<Volume>], first: u8) -> Shard {
         while let Some(next) = copies.next_if(|next| next.blob == blob) {
             of_blob.push(next);
         }
-        shard.add(volumes, blob, of_blob);
+        shard.add(volumes, of_blob);
     }
     shard
 }
 
 impl Shard {
-    fn add(&mut self, volumes: &[Arc<Volume>], blob: BlobId, copies: Vec<Copy<ScannedCopy>>) {
+    fn add(&mut self, volumes: &[Arc<Volume>], copies: Vec<Copy<Option<FoundBlob>>>) {
         let files = files::valid_files(volumes, &copies);
         let Some(path) = copies.first().map(|copy| files::path_of(volumes, copy)) else { return };
         let mut valid = Vec::with_capacity(copies.len());
@@ -89,21 +101,13 @@ impl Shard {
         // A blob with too few shards gets its row too, because the others may be on absent volumes.
         let code = files.strongest_code();
         let (copies, location) = (files.strength(code), code.map(|_| files.location(code, None)));
-        match valid
-            .into_iter()
-            .find_map(|summary| Some((summary.owner?, summary.length, summary.md5, summary.created)))
-        {
-            Some((owner, length, md5, created)) => {
-                let length = if owner.encryption.is_some() { opened_bytes(length) } else { length };
-                self.blobs.push(FoundBlob { blob, length, md5, created, owner, copies, location });
-            }
+        match valid.into_iter().flatten().next() {
+            Some(found) => self.blobs.push(FoundBlob { copies, location, ..found }),
             None => self.unknown.push(format!("{path} has no readable owner section")),
         }
     }
 }
 
-fn inspect(volume: &Volume, name: PartName) -> Result<ScannedCopy, Error> {
-    let tail = volume.open_file(name)?.blob_tail()?;
-    let (footer, owner) = (tail.footer(), BlobOwner::decode(tail.blob_owner()));
-    Ok(ScannedCopy { length: tail.content_length(), md5: footer.md5, created: footer.created, owner })
+fn inspect(volume: &Volume, name: PartName) -> Result<Option<FoundBlob>, Error> {
+    Ok(FoundBlob::of_tail(name.blob, &volume.open_file(name)?.blob_tail()?))
 }

@@ -29,6 +29,8 @@ pub enum HoldCause {
     Outdated(String),
     /// The clock has skipped this many seconds, or gone back if they are negative.
     ClockJump { seconds: i64, until: Timestamp },
+    /// The metadata was rebuilt with the objects of the archive, and does not know which of them a backup or another site needs.
+    Rebuilt,
 }
 
 /// A recent time at which a server was running.

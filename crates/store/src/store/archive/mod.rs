@@ -15,6 +15,7 @@
 //! - Reads of an archived object get the bytes from the archive. They never wait for a restore.
 
 pub(crate) mod discard;
+mod inventory;
 mod put;
 mod read;
 pub(super) mod remote;

@@ -36,6 +36,12 @@ pub(in crate::store) fn tail(archived: BlobId, blob: BlobId) -> String {
     format!("{archived}/{blob}/tail")
 }
 
+/// Reverses [`tail`].
+pub(super) fn ids_of_tail(name: &str) -> Option<(BlobId, BlobId)> {
+    let (archived, blob) = name.strip_suffix("/tail")?.split_once('/')?;
+    archived.parse().ok().zip(blob.parse().ok())
+}
+
 /// Returns where a range of the payload of a part file is, in order.
 pub(in crate::store) fn locate(archived: BlobId, blob: BlobId, range: &Range<u64>) -> Vec<ObjectRange> {
     let in_slice = |number| {

@@ -107,13 +107,11 @@ impl Holds<'_> {
         self.change(|holds| holds.retain(|hold| !is_gone(&hold.cause))).await
     }
 
-    /// Returns the hold after a restore, unless all its jobs are resumed.
+    /// Returns the hold after a restore or a rebuild, unless all its jobs are resumed.
     pub(crate) async fn of_restore(self) -> Result<Option<JobHold>, Error> {
-        Ok(self
-            .list()
-            .await?
-            .into_iter()
-            .find(|hold| matches!(hold.cause, HoldCause::Restored(_)) && !hold.jobs.is_empty()))
+        Ok(self.list().await?.into_iter().find(|hold| {
+            matches!(hold.cause, HoldCause::Restored(_) | HoldCause::Rebuilt) && !hold.jobs.is_empty()
+        }))
     }
 
     /// Gives a standby that hold of its primary, so that a promotion does not adopt a restored deployment.
@@ -122,7 +120,7 @@ impl Holds<'_> {
             return Ok(());
         }
         self.change(|holds| {
-            holds.retain(|hold| !matches!(hold.cause, HoldCause::Restored(_)));
+            holds.retain(|hold| !matches!(hold.cause, HoldCause::Restored(_) | HoldCause::Rebuilt));
             holds.extend(of_primary.clone());
         })
         .await

@@ -30,6 +30,11 @@ pub(super) fn describe(
             Some("no other copy of it is in use"),
             None,
         ),
+        HoldCause::Rebuilt => (
+            "the metadata was rebuilt".to_owned(),
+            Some("no backup and no other site needs the archive"),
+            None,
+        ),
         HoldCause::ClockJump { seconds, until } => {
             let is_suspect = seconds.unsigned_abs() >= IMPLAUSIBLE_JUMP.as_secs();
             (jump(seconds), is_suspect.then_some("the clock is right"), Some(date::iso(until)))
