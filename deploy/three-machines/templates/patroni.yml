@@ -35,10 +35,10 @@ bootstrap:
     # A commit needs a second machine, always.
     synchronous_mode: true
     synchronous_mode_strict: true
-    # The seconds until a silent leader is replaced. Patroni accepts no less.
-    ttl: 20
-    loop_wait: 2
-    retry_timeout: 8
+    # The seconds until a silent leader is replaced. It must be at least loop_wait + 2 * retry_timeout.
+    ttl: ${LEADER_TTL}
+    loop_wait: ${LOOP_WAIT}
+    retry_timeout: ${RETRY_TIMEOUT}
     postgresql:
       use_pg_rewind: true
       parameters:
@@ -51,8 +51,8 @@ bootstrap:
         # A machine that was away for less log than this needs no new copy of the database.
         wal_keep_size: 4GB
         # Commits wait this long for a silent standby before the other one takes its place.
-        wal_sender_timeout: 10s
-        wal_receiver_timeout: 10s
+        wal_sender_timeout: ${WAL_TIMEOUT}
+        wal_receiver_timeout: ${WAL_TIMEOUT}
         # A new leader acknowledges nothing until a standby has connected.
         wal_retrieve_retry_interval: 1s
 
@@ -80,7 +80,7 @@ postgresql:
   parameters:
     unix_socket_directories: /var/run/postgresql
     password_encryption: scram-sha-256
-    shared_buffers: 1GB
+    shared_buffers: ${SHARED_BUFFERS}
     ssl: "on"
     ssl_cert_file: /etc/patroni/cluster.crt
     ssl_key_file: /etc/patroni/cluster.key
