@@ -67,7 +67,7 @@ drill:
 	@$(release) && conformance/drills/torture.py $(ARGS)
 
 # ARGS are for one program: without DRILL, for drill.py.
-DRILL ?= $(if $(ARGS),drill,slips databases recovery drill machines)
+DRILL ?= $(if $(ARGS),drill,slips databases recovery drill machines small_machines)
 fleet:
 	@$(quick) && failed=0 && for drill in $(DRILL); do conformance/fleet/$$drill.py $(ARGS) || failed=1; done && exit $$failed
 

@@ -10,8 +10,8 @@ import pathlib
 import subprocess
 import tempfile
 
-from ground import Unavailable
 from process import Process
+from process import Unavailable
 from process import environment_of
 from process import until
 
@@ -62,8 +62,23 @@ class Network:
         if not (self.cgroup / "cgroup.kill").exists():
             self.cgroup.rmdir()
             raise Unavailable("needs Linux 5.14 or later")
+        self.create(address)
+
+    def create(self, address: str) -> None:
+        """Creates the bridge, with the address of this process."""
         call("ip", "-batch", "-", given=f"link set lo up\nlink add {BRIDGE} address 02:00:00:00:00:01 type bridge\n"
                                         f"address add {address}/24 dev {BRIDGE}\nlink set {BRIDGE} up\n")
+
+    def plug(self, name: str, address: str) -> None:
+        """Connects a machine, and provides its network namespace in /run/netns."""
+        hardware = f"02:00:00:00:01:{int(address.rpartition('.')[2]):02x}"
+        call("ip", "-batch", "-", given=f"netns add {name}\nlink add {name} type veth peer eth0 address {hardware} netns {name}\n"
+                                        f"link set {name} master {BRIDGE} up\n")
+        call("ip", "-netns", name, "-batch", "-", given=f"link set lo up\naddress add {address}/24 dev eth0\nlink set eth0 up\n")
+
+    def unplug(self, name: str) -> None:
+        """Disconnects a machine."""
+        call("ip", "link", "delete", name)
 
     def drop(self, port: str, *, sent: bool, received: bool) -> None:
         """Drops the frames that the machine at this port of the bridge sends, or receives, or both."""
@@ -85,16 +100,15 @@ class Machine:
     """A machine with an empty disk /dev/sdb. Its root file system is a layer over `image`, and all machines share /backup."""
 
     def __init__(self, network: Network, folder: pathlib.Path, image: str, name: str, address: str):
-        self.name, self.address = name, address
+        self.network, self.name, self.address = network, name, address
         self.cgroup = network.cgroup / name
         home = folder / name
-        self.root = home / "root"
-        for part in ("root", "changes", "work"):
-            (home / part).mkdir(parents=True)
+        self.image, self.root = image, home / "root"
+        self.root.mkdir(parents=True)
         (folder / "backup").mkdir(exist_ok=True)
         try:
-            call("mount", "-t", "overlay", "overlay", "-o", f"lowerdir={image},upperdir={home}/changes,workdir={home}/work", str(self.root))
-            self.disk = _attach(home / "disk")
+            self.disk = _attach(self.disk_file(home))
+            self.mount(home)
         except AssertionError as reason:
             raise Unavailable(f"needs overlayfs and loop devices: {reason}") from reason
         (self.root / "etc/hostname").write_text(f"{name}\n")
@@ -110,23 +124,30 @@ class Machine:
             f"--bind={folder}/backup:/backup", "--kill-signal=SIGKILL",
         ], home / "console.log", network.environment)
 
+    def disk_file(self, home: pathlib.Path) -> pathlib.Path:
+        """Returns the path for the content of the disk."""
+        return home / "disk"
+
+    def mount(self, folder: pathlib.Path) -> None:
+        """Mounts the root file system, which keeps its changes in a folder."""
+        for part in ("changes", "work"):
+            (folder / part).mkdir(exist_ok=True)
+        call("mount", "-t", "overlay", "overlay", "-o", f"lowerdir={self.image},upperdir={folder}/changes,workdir={folder}/work", str(self.root))
+
     def boot(self) -> None:
         """Connects the machine and starts its systemd. Returns when it accepts commands."""
-        name, hardware = self.name, f"02:00:00:00:01:{int(self.address.rpartition('.')[2]):02x}"
-        call("ip", "-batch", "-", given=f"netns add {name}\nlink add {name} type veth peer eth0 address {hardware} netns {name}\n"
-                                        f"link set {name} master {BRIDGE} up\n")
-        call("ip", "-netns", name, "-batch", "-", given=f"link set lo up\naddress add {self.address}/24 dev eth0\nlink set eth0 up\n")
         # As after a real boot, the disk belongs to root.
         self.node.unlink(missing_ok=True)
         os.mknod(self.node, 0o60660, os.fstat(self.disk).st_rdev)
         self.cgroup.mkdir()
+        self.network.plug(self.name, self.address)
         self.container.start()
-        self.container.until(f"{name} has booted", lambda: self.succeeds("true"), 120)
+        self.container.until(f"{self.name} has booted", lambda: self.succeeds("true"), 120)
 
     def kill(self) -> None:
         """Ends the machine at once. Its link goes first, so that no peer is told about the end of a connection."""
         if self.cgroup.exists():
-            call("ip", "link", "delete", self.name)
+            self.network.unplug(self.name)
             remove_cgroup(self.cgroup)
             self.container.kill()
             call("ip", "netns", "delete", self.name)

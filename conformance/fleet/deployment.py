@@ -9,6 +9,7 @@ import shutil
 import ssl
 import tempfile
 import typing
+from collections.abc import Callable
 
 from code_blocks import blocks_of
 from code_blocks import commands_of
@@ -63,27 +64,34 @@ class Deployment:
 
     def __enter__(self) -> typing.Self:
         with self.ends:
-            # The machines have no route to Debian's archive, so the first block runs once, in the image that all three start from.
-            packages, *self.blocks = [block for block in blocks_of(PAGE) if ": " not in block.comment]
-            self.image = environment_of("machine.sh", packages.commands.strip())["MACHINE_ROOT"]
-            clean_up()
-            self.folder = pathlib.Path(tempfile.mkdtemp(prefix=f"{PREFIX}{os.getpid()}-"))
-            self.ends.callback(shutil.rmtree, self.folder, ignore_errors=True)
-            self.network = Network(CLIENT_ADDRESS)
-            self.ends.callback(self.network.close)
-            for number in (1, 2, 3):
-                self.machines.append(Machine(self.network, self.folder, self.image, f"m{number}", self.addresses[f"M{number}"]))
-                self.ends.callback(lambda at: self.machines[at].remove(), number - 1)
-            self.ends.callback(self.save_logs)
-            self.prepare()
-            for block in self.blocks:
-                self.type(block.commands, {EACH: self.machines, FIRST: self.machines[:1]}[block.comment])
+            self.set_up()
             self.until_complete()
             self.ends = self.ends.pop_all()
         return self
 
     def __exit__(self, *_: object) -> None:
         self.ends.close()
+
+    def set_up(self) -> None:
+        """Runs the commands of the page on new machines."""
+        packages, *self.blocks = [block for block in blocks_of(PAGE) if ": " not in block.comment]
+        self.create_machines(packages.commands, lambda: Network(CLIENT_ADDRESS), Machine)
+        self.prepare()
+        for block in self.blocks:
+            self.type(block.commands, {EACH: self.machines, FIRST: self.machines[:1]}[block.comment])
+
+    def create_machines(self, installation: str, network: Callable[[], Network], kind: Callable[..., Machine]) -> None:
+        """Creates the machines. They have no route to Debian's archive, so `installation` runs once, in the image of all three."""
+        self.image = environment_of("machine.sh", installation.strip())["MACHINE_ROOT"]
+        clean_up()
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix=f"{PREFIX}{os.getpid()}-"))
+        self.ends.callback(shutil.rmtree, self.folder, ignore_errors=True)
+        self.network = network()
+        self.ends.callback(self.network.close)
+        for number in (1, 2, 3):
+            self.machines.append(kind(self.network, self.folder, self.image, f"m{number}", self.addresses[f"M{number}"]))
+            self.ends.callback(lambda at: self.machines[at].remove(), number - 1)
+        self.ends.callback(self.save_logs)
 
     @property
     def secrets(self) -> pathlib.Path:
@@ -174,10 +182,15 @@ class Deployment:
         if sorted(standbys) != ["streaming|async", "streaming|sync"]:
             return f"the standbys are {standbys}"
         for machine in self.machines:
-            machine.run("curl -sSf -m 5 http://127.0.0.1:9001/health/ready http://127.0.0.1:9003/connected --fail-early\n"
-                        "systemctl is-active --quiet keepalived\n"
+            machine.run('. /etc/holdall/secrets.env; curl -sSf -m 5 "http://$HOLDALL_ADMIN_ADDRESS/health/ready"\n'
                         "curl -sSf -m 5 --cacert /etc/etcd/cluster.crt --cert /etc/etcd/cluster.crt --key /etc/etcd/cluster.key "
                         f"https://{machine.address}:2379/health")
+        return self.lacking_of_recipe(leader)
+
+    def lacking_of_recipe(self, leader: Machine) -> str:
+        """Returns what the load balancer or the part store still lacks."""
+        for machine in self.machines:
+            machine.run("curl -sSf -m 5 http://127.0.0.1:9003/connected\nsystemctl is-active --quiet keepalived")
         holders = [machine.name for machine in self.machines if machine.has_address(self.addresses["SHARED"])]
         if len(holders) != 1:
             return f"the shared address is on {holders}"

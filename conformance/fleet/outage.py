@@ -48,6 +48,13 @@ class Probes:
         until(f"{IN_A_ROW} writes in a row", lambda: self._first_of_row(since) is not None, patience, pause=INTERVAL)
         return typing.cast(float, self._first_of_row(since)) - since
 
+    def until_steady(self, since: float, patience: float) -> float:
+        """Like `until_writes_succeed`, but the row must follow the last failure so far."""
+        running = range(len(self.started))
+        until("the running probes", lambda: all(number in self.ended for number in running), patience, pause=INTERVAL)
+        last = max([since, *(self.started[number] for number in running if self.ended[number] is None)])
+        return last - since + self.until_writes_succeed(last, patience)
+
     def failures(self, since: float) -> int:
         """Returns how many of the probes that began after a time have failed."""
         return sum(at >= since and self.ended.get(number, 0) is None for number, at in enumerate(self.started))

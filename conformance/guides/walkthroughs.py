@@ -29,7 +29,8 @@ ROOT_KEY = (holdall.ACCESS_KEY, holdall.SECRET_KEY)
 
 # Pages whose commands another suite types.
 ELSEWHERE = {"docs/clients.md": "backups", "docs/websites.md": "features/website", "docs/testing.md": "temporary/packages",
-             "docs/point-in-time.md": "fleet/recovery.py", "docs/three-machines.md": "fleet/machines.py"}
+             "docs/point-in-time.md": "fleet/recovery.py", "docs/three-machines.md": "fleet/machines.py",
+             "docs/three-small-machines.md": "fleet/small_machines.py"}
 
 # Pages that use a client only to probe a service of systemd.
 NEED_SYSTEMD = {"docs/install.md", "docs/scale-out.md"}
