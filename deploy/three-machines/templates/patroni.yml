@@ -63,6 +63,9 @@ postgresql:
   bin_dir: /usr/lib/postgresql/15/bin
   pgpass: /var/lib/postgresql/patroni.pgpass
   use_unix_socket: true
+  # By default, a new standby waits up to some minutes for a checkpoint.
+  basebackup:
+    checkpoint: fast
   authentication:
     # The superuser has no password, and connects only through the socket of its own machine.
     superuser:
