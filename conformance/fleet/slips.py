@@ -107,12 +107,13 @@ def old_primary(lab: Lab) -> None:
         second = lab.server()
         lab.objects.verify(client_of(second))
         second.stop()
-    lab.until_status(first, 1, f"127.0.0.1:{lab.database.port}")
+    lab.until_status(first, 1, f"127.0.0.1:{lab.database.port}", "second primary")
     lab.expect_refusal(on(lab.database), *ADVICE)
     lab.database.stop()
-    lab.until_status(first, 0)
+    lab.until_status(first, 1, f"127.0.0.1:{lab.database.port}", "is unreachable")
     lab.until_reclaimed(first)
     lab.objects.verify(client_of(first))
+    lab.until_status(lab.server(on(standby)), 0)
 
 
 def copy_of_store(lab: Lab) -> None:

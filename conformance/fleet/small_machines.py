@@ -123,7 +123,9 @@ class SmallRounds(Rounds):
         other = next(other for other in deployment.machines if other is not machine)
 
         def is_reported() -> bool:
-            return bool(re.search(rf"\n{machine.name} .* silent ", deployment.status(other)))
+            status = deployment.status(other)
+            signs = ("^DEGRADED", rf"{machine.address}:5432/holdall\s+is\s+unreachable", rf"\n{machine.name} .* silent ")
+            return all(re.search(sign, status) for sign in signs)
 
         def check(outcome: Outcome) -> None:
             outcome.figure(deployment.until_complete()[machine.name])

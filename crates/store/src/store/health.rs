@@ -56,17 +56,21 @@ fn problems_of(DatabaseSummary { name, state, .. }: &DatabaseSummary) -> impl It
     failure.chain(waits).chain(dangers_of(state)).map(move |problem| format!("database {name}: {problem}"))
 }
 
-/// Returns the failed writes of a database, the doubts about it, and its unsafe settings.
+/// Returns the failed writes of a database, the doubts about it, its unreachable hosts, and its unsafe settings.
 fn dangers_of(database: &DatabaseState) -> impl Iterator<Item = String> {
     let unsafe_setting = |setting| format!("the database has {setting}, so it can lose acknowledged writes");
     let doubts = database.doubts.iter().map(|doubt| format!("{doubt}; no part is deleted until then"));
     let unmarked = database.mark_failure.iter().filter(|_| database.serves_writes()).map(|why| {
         format!("the part store cannot record the state of the database, so an old copy of it would not be refused: {why}")
     });
+    let unreachable = database.unreachable_hosts.iter().map(|host| {
+        format!("the database host {host} is unreachable: bring it back, or remove it from the URL")
+    });
     write_failure_of(database)
         .into_iter()
         .chain(unmarked)
         .chain(doubts)
+        .chain(unreachable)
         .chain(database.unsafe_settings.iter().map(unsafe_setting))
 }
 

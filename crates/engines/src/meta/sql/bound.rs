@@ -70,6 +70,8 @@ pub struct DatabaseState {
     pub mark_failure: Option<String>,
     /// Reasons why no part is deleted until an operator acts.
     pub doubts: Vec<String>,
+    /// The hosts of the URL, besides the primary, that accept no connection.
+    pub unreachable_hosts: Vec<String>,
     /// Settings with which a crash loses acknowledged writes.
     pub unsafe_settings: Vec<String>,
     /// End of the time after an adoption in which no part is deleted.
@@ -335,6 +337,7 @@ impl SqlMetadataStore {
             write_failure: engine.health.write_failure(),
             mark_failure: binding.and_then(|binding| binding.write_failure()),
             doubts,
+            unreachable_hosts: engine.trust.unreachable(),
             verify_from: binding
                 .map(|binding| binding.own.lock().verify_from)
                 .filter(|from| *from > 0)

@@ -37,6 +37,8 @@ pub(super) struct Trust {
     deciding: AsyncMutex<()>,
     /// Other hosts that accepted writes at the last survey.
     rivals: Mutex<Vec<String>>,
+    /// Other hosts that accepted no connection at the last survey.
+    unreachable: Mutex<Vec<String>>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -58,6 +60,10 @@ impl Trust {
 
     pub(super) fn rivals(&self) -> Vec<String> {
         self.rivals.lock().clone()
+    }
+
+    pub(super) fn unreachable(&self) -> Vec<String> {
+        self.unreachable.lock().clone()
     }
 }
 
@@ -129,7 +135,8 @@ impl Engine {
         self.renew_pools();
     }
 
-    /// Looks for other hosts that accept writes. Moves to a promoted one if the trusted database acknowledges no commits.
+    /// Looks for other hosts that accept writes or are unreachable. Moves to a promoted one if the trusted database
+    /// acknowledges no commits.
     pub(super) async fn survey(&self) {
         if self.address.count() < 2 {
             return;
@@ -137,6 +144,10 @@ impl Engine {
         let open = async |host| timeout(SURVEY_MAX, Link::open(&self.address, host)).await.ok()?.ok();
         let links = join_all((0..self.address.count()).map(open)).await;
         let Some(trusted) = self.trust.current() else { return };
+        *self.trust.unreachable.lock() = (0..links.len())
+            .filter(|&host| host != trusted.host && links[host].is_none())
+            .map(|host| self.address.name(host))
+            .collect();
         let is_rival =
             |link: &Link| link.instance.accepts_writes && link.instance.run != trusted.instance.run;
         let mut rivals: Vec<Link> = links.into_iter().flatten().filter(is_rival).collect();
