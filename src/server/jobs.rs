@@ -12,6 +12,7 @@ use super::services::Dependency;
 use super::services::DependencyJob;
 use super::sign_in::DirectoryJob;
 use super::task_senders::SenderCheck;
+use holdall_core::config::Config;
 use holdall_core::config::LiveSetting;
 use holdall_core::sys::disk::has_temporary_directory;
 use holdall_front::api::admin::HealthJob;
@@ -37,6 +38,7 @@ use holdall_jobs::jobs::UsageHistoryJob;
 use holdall_jobs::jobs::archive_scrub::ArchiveScrubJob;
 use holdall_jobs::jobs::backup::BackupJob;
 use holdall_jobs::jobs::files::FileTaskJob;
+use holdall_jobs::jobs::mail::MailJob;
 use holdall_jobs::jobs::previews::PreviewJob;
 use holdall_jobs::jobs::rescue::RescueJob;
 use holdall_jobs::jobs::restore::RestoreJob;
@@ -49,13 +51,14 @@ use holdall_jobs::jobs::worker::JobRunner;
 use holdall_service::ops::Service;
 use holdall_store::store::Machine;
 use holdall_store::store::Store;
+use holdall_store::store::mail::MailSite;
 
 /// Time for which the jobs of a temporary server wait. Their first passes find nothing in a new directory, but cost as much as the start.
 const TEMPORARY_DELAY: Duration = Duration::from_secs(1);
 
 /// Starts all jobs of a server. A trial has none. `heartbeat` is `None` on volumes.
 pub(super) fn start(
-    live_settings: &LiveSettings,
+    (config, live_settings): (&Config, &LiveSettings),
     service: &Arc<Service>,
     (store, targets, replication): (&Arc<Store>, &Arc<EventTargets>, &ReplicationControl),
     certificates: Option<CertificateSource>,
@@ -74,6 +77,7 @@ pub(super) fn start(
     let (store_for_jobs, clock) = (Arc::clone(store), Arc::clone(&machine.clock));
     let events = events::jobs(&live_settings.event_limits, targets, service, store, &clock);
     let (replication, service) = (replication.clone(), Arc::clone(service));
+    let mail = mail(config, store);
     let make = move || -> Vec<Box<dyn Job>> {
         let check = |dependency| Box::new(DependencyJob(dependency, Arc::clone(&service))) as Box<dyn Job>;
         let on_primary =
@@ -92,6 +96,7 @@ pub(super) fn start(
         jobs.extend(service.has_old_server().then(|| check(Dependency::ImportSource)));
         jobs.extend(DirectoryJob::new(&service).map(|job| on_primary(Box::new(job))));
         jobs.extend(events());
+        jobs.extend(mail.map(|job| Box::new(job) as Box<dyn Job>));
         jobs.extend(certificates.into_iter().flat_map(|source| source.jobs(&store_for_jobs)));
         let senders = SenderCheck(Arc::clone(&service));
         jobs.push(on_primary(Box::new(replication.job(Arc::clone(&store_for_jobs), service))));
@@ -118,6 +123,14 @@ pub(super) fn start(
         jobs
     };
     run(store, machine, make)
+}
+
+/// Enables the mail queue and returns its job, if the settings name a relay.
+fn mail(config: &Config, store: &Arc<Store>) -> Option<MailJob> {
+    let site = config.site.checked().ok()?;
+    let relay = site.mail?;
+    store.mail().enable(MailSite { name: site.name, url: relay.console_url.clone() });
+    Some(MailJob::new(Arc::clone(store), relay))
 }
 
 /// Returns the jobs for the trash, restores, backups and the second site.

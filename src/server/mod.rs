@@ -254,8 +254,8 @@ fn start_on(
     let replication = ReplicationControl::new(&machine.clock);
     let live_settings = LiveSettings::new(config, &machine.metrics);
     let (work, health) = ((&store, &targets, &replication), admin::HealthJob::default());
-    let jobs =
-        jobs::start(&live_settings, &service, work, certificates, heartbeat, health.clone(), &machine)?;
+    let settings = (config, &live_settings);
+    let jobs = jobs::start(settings, &service, work, certificates, heartbeat, health.clone(), &machine)?;
     if is_moving {
         opened.close_reads();
     }

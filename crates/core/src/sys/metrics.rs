@@ -120,6 +120,9 @@ pub struct Metrics {
     pub recovery: RecoveryGauges,
     #[doc(hidden)]
     pub health: HealthGauges,
+    /// Outcomes of queued mail.
+    #[doc(hidden)]
+    pub mails: IntCounterVec,
     #[doc(hidden)]
     pub load: LoadMetrics,
 }
@@ -424,6 +427,7 @@ impl Metrics {
             protection: ProtectionGauges::new(&registry)?,
             recovery: RecoveryGauges::new(&registry)?,
             health: HealthGauges::new(&registry)?,
+            mails: counters("holdall_mails_total", "Outcomes of queued mail", &["outcome"])?,
             load: LoadMetrics::new(&registry)?,
             registry,
         };

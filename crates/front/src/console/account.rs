@@ -100,8 +100,9 @@ pub(super) async fn answer_visitor(call: &Call<'_>, name: &str) -> Result<Reply,
         }
         _ => {
             call.site.mail()?;
-            if let Some(token) = iam.reset_by_mail(context, (account.as_deref(), &user)).await? {
-                call.site.send_later(MailKind::Reset, &token)?;
+            match iam.reset_by_mail(context, (account.as_deref(), &user)).await? {
+                Some(token) => call.send_mail(MailKind::Reset, &token).await?,
+                None => call.service.mail_queue().add_nothing().await?,
             }
             json!({})
         }
@@ -132,10 +133,10 @@ async fn set_email(call: &Call<'_>, fields: &AccountFields, password: &Secret) -
     let is_change = before.email != address;
     let token = email::set(&iam, address, (password, language)).await?;
     if let (true, Principal::User { name, .. }) = (is_change, &iam.caller().principal) {
-        call.site.notify(MailKind::AddressChange, name, before)?;
+        call.notify(MailKind::AddressChange, name, before).await?;
     }
     match token {
-        Some(token) => call.site.send(MailKind::Confirmation, &token)?.await,
+        Some(token) => call.send_mail(MailKind::Confirmation, &token).await,
         None => Ok(()),
     }
 }

@@ -174,9 +174,12 @@ pub async fn register(call: &Call<'_>) -> Result<Reply, Error> {
     let (account, user, hash) =
         Box::pin(invitation::register_with(iam, &call.context, &registration, &profile)).await?;
     // The user exists now. "My account" shows that the address waits, and sends the mail again.
-    match iam.confirmation(&call.context, (account, &user)).await {
-        Ok(token) => token.map_or(Ok(()), |token| call.site.send_later(MailKind::Confirmation, &token))?,
-        Err(error) => tracing::warn!(user = &*user, %error, "a new user gets no mail"),
+    let queued = match iam.confirmation(&call.context, (account, &user)).await {
+        Ok(Some(token)) => call.send_mail(MailKind::Confirmation, &token).await,
+        other => other.map(drop),
+    };
+    if let Err(error) = queued {
+        tracing::warn!(user = &*user, %error, "a new user gets no mail");
     }
     if profile.awaits_approval {
         return Ok(reply(&json!({ "awaits_approval": true })));

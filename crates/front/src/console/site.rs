@@ -1,16 +1,18 @@
 //! The console as a public site: its name, its logo, and the mail that it sends.
 
+use std::time::Duration;
+
 use actix_web::HttpResponse;
 use actix_web::http::header;
 use bytes::Bytes;
 
-use crate::client::smtp;
-use crate::client::smtp::OutgoingMail;
+use super::calls::Call;
 use crate::config::site::MailSettings;
 use crate::config::site::SiteSettings;
 use crate::iam::people::email::MailedToken;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
+use crate::store::mail::NewMail;
 use crate::store::records::UserProfile;
 use crate::sys::disk::read_short_file;
 
@@ -71,44 +73,38 @@ impl PublicSite {
             || Error::with(ErrorCode::NotImplemented, "This server sends no mail. Ask an administrator.");
         self.settings.mail.as_ref().ok_or_else(missing)
     }
+}
 
-    /// Returns a future that sends a mail. It logs a failure.
-    pub(super) fn send(
-        &self,
-        kind: MailKind,
-        token: &MailedToken,
-    ) -> Result<impl Future<Output = Result<(), Error>> + use<>, Error> {
-        let (settings, user) = (self.mail()?.clone(), token.user.clone());
-        let mail = compose(kind, (&self.settings.name, &settings.console_url), token);
-        Ok(async move {
-            smtp::send(&settings, &mail).await.map_err(|error| {
-                tracing::error!(%error, user, "a mail was not sent");
-                Error::with(
-                    ErrorCode::ServiceUnavailable,
-                    "The mail could not be sent. Check the address, or try later.",
-                )
-            })
-        })
+impl MailKind {
+    /// Returns the time for which the mail is of use. A link ends after it.
+    const fn lifetime(self) -> Duration {
+        let hours = match self {
+            Self::Reset => 1,
+            Self::Confirmation => 24,
+            Self::Approval | Self::AddressChange => 72,
+        };
+        Duration::from_secs(hours * 3600)
+    }
+}
+
+impl Call<'_> {
+    /// Adds a mail to the queue.
+    pub(super) async fn send_mail(&self, kind: MailKind, token: &MailedToken) -> Result<(), Error> {
+        let mail = compose(kind, (&self.site.settings.name, &self.site.mail()?.console_url), token);
+        Ok(self.service.mail_queue().add(&mail).await?)
     }
 
     /// Tells a user something at the confirmed address, if the user has one and the server sends mail.
-    pub(super) fn notify(&self, kind: MailKind, user: &str, profile: UserProfile) -> Result<(), Error> {
-        let Some(to) = profile.email.filter(|_| self.settings.mail.is_some()) else { return Ok(()) };
-        self.send_later(
-            kind,
-            &MailedToken { to, user: user.to_owned(), language: profile.language, token: String::new() },
-        )
-    }
-
-    /// Sends a mail after the reply, whose duration then shows nothing about it.
-    pub(super) fn send_later(&self, kind: MailKind, token: &MailedToken) -> Result<(), Error> {
-        actix_rt::spawn(self.send(kind, token)?);
-        Ok(())
+    pub(super) async fn notify(&self, kind: MailKind, user: &str, profile: UserProfile) -> Result<(), Error> {
+        let Some(to) = profile.email.filter(|_| self.site.settings.mail.is_some()) else { return Ok(()) };
+        let token =
+            MailedToken { to, user: user.to_owned(), language: profile.language, token: String::new() };
+        self.send_mail(kind, &token).await
     }
 }
 
 /// Writes a mail. It has no free text of a user, so nobody can use the server to send messages to strangers.
-fn compose(kind: MailKind, (site, url): (&str, &str), mailed: &MailedToken) -> OutgoingMail {
+fn compose(kind: MailKind, (site, url): (&str, &str), mailed: &MailedToken) -> NewMail {
     let MailedToken { to, user, language, token } = mailed;
     let (subject, text) = match (kind, language.as_str()) {
         (MailKind::Confirmation, "zh") => (
@@ -155,5 +151,5 @@ fn compose(kind: MailKind, (site, url): (&str, &str), mailed: &MailedToken) -> O
             format!("An administrator of {site} has approved the user {user}:\n\n{url}\n"),
         ),
     };
-    OutgoingMail { sender: site.to_owned(), to: to.clone(), subject: format!("{site}: {subject}"), text }
+    NewMail { to: to.clone(), subject: subject.to_owned(), text, lifetime: kind.lifetime(), coalescing: None }
 }

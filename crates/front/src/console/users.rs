@@ -89,8 +89,10 @@ async fn find(call: &Call<'_>) -> Result<Value, Error> {
 
 async fn approve(call: &Call<'_>, user: &Name) -> Result<Value, Error> {
     let before = profile::approve(&call.iam("iam:UpdateUser")?, user).await?;
-    if before.awaits_approval {
-        call.site.notify(MailKind::Approval, user, before)?;
+    if before.awaits_approval
+        && let Err(error) = call.notify(MailKind::Approval, user, before).await
+    {
+        tracing::warn!(user = &**user, %error, "an approved user gets no mail");
     }
     Ok(json!({}))
 }

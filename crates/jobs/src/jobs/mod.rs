@@ -18,6 +18,7 @@ pub mod files;
 mod heartbeat;
 mod inventory;
 pub mod lifecycle;
+pub mod mail;
 mod metadata;
 mod migrate;
 pub mod previews;

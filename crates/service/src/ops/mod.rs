@@ -219,6 +219,12 @@ impl Service {
         &self.iam
     }
 
+    /// Returns the queue of outgoing mail.
+    #[doc(hidden)]
+    pub fn mail_queue(&self) -> crate::store::mail::MailQueue<'_> {
+        self.store.mail()
+    }
+
     /// Returns the context of a request that the operator sends: [`IamService::operator`].
     pub fn operator<'a>(&'a self, operation: &'a str, source_ip: Option<IpAddr>) -> RequestContext<'a> {
         self.iam.operator(operation, source_ip)

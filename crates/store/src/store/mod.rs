@@ -44,6 +44,7 @@ mod identity;
 mod ids;
 pub(crate) mod jobs;
 mod late_write;
+pub mod mail;
 pub(crate) mod objects;
 pub mod previews;
 mod public_acls;

@@ -108,6 +108,8 @@ pub(crate) struct SiteFields {
     pub(super) role: RoleCache,
     pub(super) holds: HoldState,
     pub(super) keys: OnceLock<RecoveryKeys>,
+    /// Set if the server has a mail relay.
+    pub(super) mail: OnceLock<super::mail::MailSite>,
     pub(super) restart: Notify,
     /// `true` if the last message came from a primary with an archive.
     pub(crate) primary_has_archive: AtomicBool,

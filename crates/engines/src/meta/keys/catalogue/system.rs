@@ -52,6 +52,10 @@ system_rows! {
     Certificate         "acme/certificate/"        Cursor            Deployment   Nothing Copied  Copied  Copied  Goes   No    [];
     CertificateOrder    "acme/order/"              Cursor            Deployment   Nothing Copied  Local   Local   Goes   No    [];
 
+    // A copy that runs beside its original would send the same mail.
+    Mail                "mail/queue/"              QueuedMail        Deployment   Nothing Copied  Local   Local   Goes   No    [];
+    MailRelay           "mail/relay"               RelayHistory      Deployment   Nothing Copied  Local   Local   Stays  No    [];
+
     // The trash and the file layer.
     TrashHorizon        "trash/horizon/"           TrashSince        Bucket       Nothing Copied  Copied  Merged  Stays  No    ["version:trash"];
     TrashedBucket       "trash/bucket/"            TrashedBucket     Deployment   Nothing Copied  Copied  Merged  Stays  No    ["version:trash"];
