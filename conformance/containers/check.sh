@@ -80,6 +80,7 @@ service)
         export HOLDALL_PACKAGES=$WORK/packages
         deploy/packages/build.sh "$HOLDALL_BIN" "$HOLDALL_PACKAGES"
     fi
+    setup/install.sh pebble:pebble
     recommended=$(dpkg-deb --field "$HOLDALL_PACKAGES"/*_amd64.deb Recommends)
     use machine.sh "apt-get update; apt-get satisfy -y --no-install-recommends 'ca-certificates, $recommended'"
     "$python" $here/service_checks.py

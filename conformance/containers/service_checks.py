@@ -1,9 +1,14 @@
 """The Debian package under systemd, on a machine that has the recommended packages. check.sh starts this."""
 
 import contextlib
+import http.client
+import json
 import os
 import pathlib
+import re
 import shutil
+import socket
+import ssl
 import tomllib
 
 from checks import equal
@@ -23,6 +28,18 @@ from s3 import Client
 
 DATA = "/var/lib/holdall/data"
 JOURNAL = "journalctl --unit holdall --no-pager"
+SITE = "files.example.test"
+
+# Pebble replaces Let's Encrypt.
+AUTHORITY = f"""
+echo 127.0.0.1 {SITE} >>/etc/hosts
+openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=pebble -addext subjectAltName=DNS:{SITE} -addext basicConstraints=CA:FALSE \\
+    -out /srv/pebble.pem -keyout /srv/pebble.key
+echo '{{"pebble": {{"listenAddress": ":14000", "managementListenAddress": ":15000", "tlsPort": 443,
+    "certificate": "/srv/pebble.pem", "privateKey": "/srv/pebble.key"}}}}' >/srv/pebble.json
+systemd-run --setenv PEBBLE_VA_NOSLEEP=1 --setenv PEBBLE_WFE_NONCEREJECT=0 /srv/pebble -config /srv/pebble.json
+printf '%s\\n' HOLDALL_ACME_DIRECTORY=https://{SITE}:14000/dir HOLDALL_OUTGOING_CA=/srv/pebble.pem >/etc/holdall/secrets.env
+"""
 
 
 class Service:
@@ -90,6 +107,33 @@ class Service:
         equal(self.show("ActiveState"), "inactive", "the state of the unit")
         self.run(f"test -s {DATA}/holdall-volume.json; test -s /etc/holdall/secrets.env; test ! -e /usr/bin/holdall")
 
+    def fetch(self, port: int, trusted: str, path: str, document: dict[str, str] | None = None) -> str:
+        """Returns the reply of the site, or an empty text if it has no certificate of this authority."""
+        with contextlib.suppress(OSError), contextlib.closing(http.client.HTTPConnection(SITE, port)) as connection:
+            plain = socket.create_connection((self.machine.address, port), PATIENCE)
+            connection.sock = ssl.create_default_context(cadata=trusted).wrap_socket(plain, server_hostname=SITE)
+            connection.request("POST" if document else "GET", path, json.dumps(document) if document else None, {"content-type": "application/json"})
+            return connection.getresponse().read().decode()
+        return ""
+
+    def site(self) -> None:
+        """Two commands make a site with a trusted certificate, and show the link for its first administrator only to root."""
+        shutil.copy(str(shutil.which("pebble")), self.machine.root / "srv")
+        self.run(f"rm -r /var/lib/holdall {AUTHORITY}")
+        own = self.run("cat /srv/pebble.pem")
+        wait("the authority", lambda: "CERTIFICATE" in self.fetch(15000, own, "/roots/0"))
+        root = self.fetch(15000, own, "/roots/0")
+        self.run("apt-get install -y ./holdall.deb")
+        for url in (SITE, f"https://{SITE}/path", f'https://{SITE}"'):
+            true(not self.machine.succeeds(f"holdall-setup '{url}'"), f"{url} is accepted")
+        equal(self.run("dpkg --verify holdall"), "", "the changes after a refusal")
+        [code] = re.findall(rf"https://{SITE}/#/invitation/(\S+)", self.run(f"holdall-setup https://{SITE}"))
+        wait("the certificate", lambda: "installed" in self.fetch(443, root, "/status.php"))
+        true(code not in self.run(f"holdall-setup https://{SITE}; {JOURNAL}"), "the link is shown again")
+        equal(self.run(f"grep -qFe {code} /run/holdall.out; stat --format '%U %a' /run/holdall.out"), "root 600", "the access to the output")
+        session = json.loads(self.fetch(443, root, "/-/api/register", {"code": code, "name": "ann", "password": "First-pass1"}))
+        true(session["administrator"], "the first user is no administrator")
+
 
 def main() -> int:
     [package] = pathlib.Path(os.environ["HOLDALL_PACKAGES"]).glob("*_amd64.deb")
@@ -100,7 +144,8 @@ def main() -> int:
         shutil.copy(package, machine.root / "root/holdall.deb")
         machine.boot()
         service = Service(machine)
-        steps = [service.install, service.configure, service.previews, service.crashes, service.upgrade, service.unmounted, service.purge]
+        steps = [service.install, service.configure, service.previews, service.crashes, service.upgrade, service.unmounted, service.purge,
+                 service.site]
         return run_in_order("service", steps, lambda: service.run(f"{JOURNAL} --lines 30"))
 
 

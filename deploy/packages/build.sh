@@ -32,6 +32,7 @@ newest() { # newest GLIBC PROGRAM: the newest version of a library's symbols tha
 common_files() { # common_files PROGRAM TREE: the files of all architectures, at their paths in the system
     local share=$2/usr/share
     install -D -m 644 holdall.service "$2/usr/lib/systemd/system/holdall.service"
+    install -D -m 755 holdall-setup.sh "$2/usr/bin/holdall-setup"
     install -D -m 644 sysusers.conf "$2/usr/lib/sysusers.d/holdall.conf"
     install -D -m 644 holdall.toml "$2/etc/holdall/holdall.toml"
     ./notices.py select,hdfs "$share/doc/holdall"

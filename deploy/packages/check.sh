@@ -30,7 +30,7 @@ dpkg-deb --control "$deb" "$work/control"
 # All three have the same files.
 files() { sed -E 's,^\./,,; s,^/,,' | grep -v '/$' | grep . | sort; }
 (cd "$tree" && find . ! -type d) | files >"$work/files"
-for path in etc/holdall/holdall.toml usr/bin/holdall usr/lib/systemd/system/holdall.service usr/lib/sysusers.d/holdall.conf \
+for path in etc/holdall/holdall.toml usr/bin/holdall{,-setup} usr/lib/systemd/system/holdall.service usr/lib/sysusers.d/holdall.conf \
     usr/share/bash-completion/completions/holdall.bash usr/share/fish/vendor_completions.d/holdall.fish \
     usr/share/man/man1/holdall.1.gz usr/share/man/man1/holdall-serve.1.gz usr/share/zsh/vendor-completions/_holdall; do
     grep -qx "$path" "$work/files" || fail "$deb lacks $path"

@@ -14,7 +14,11 @@ if [ -d /run/systemd/system ]; then
 fi
 if ! systemctl is-enabled --quiet holdall.service 2>/dev/null; then
     cat <<'END'
-Holdall is installed. Start it now and at every boot:
+Holdall is installed. Start it now and at every boot, as a public site with a certificate from Let's Encrypt:
+
+    holdall-setup https://files.example.com
+
+or only for this machine:
 
     systemctl enable --now holdall
 

@@ -7,6 +7,7 @@ case "$1" in
 esac
 case "$1" in
     purge | 0)
+        rm -f /run/holdall.out
         cat <<'END'
 Holdall's data is still there: /var/lib/holdall, the volumes on other disks, /etc/holdall/secrets.env if you wrote it, and
 the user holdall, who owns the data. Delete them yourself when you no longer need the data.
