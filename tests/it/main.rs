@@ -10,6 +10,7 @@ mod clouds;
 mod encryption;
 mod harness;
 mod identity;
+mod mail;
 mod mounts;
 mod old_server;
 #[allow(clippy::disallowed_methods, reason = "the certificates of these tests are files")]

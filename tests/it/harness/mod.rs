@@ -3,4 +3,5 @@
 pub mod client;
 pub mod process;
 pub mod raw;
+pub mod relay;
 pub mod server;

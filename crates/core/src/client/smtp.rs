@@ -42,7 +42,7 @@ pub struct MailError {
     pub fault: MailFault,
 }
 
-/// What a failure means for this mail and for others.
+/// The consequence of a failure for this mail and for others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MailFault {
     /// The server failed before it saw the recipient, so it would accept no other mail.

@@ -49,8 +49,6 @@ pub struct MailJob {
 }
 
 impl MailJob {
-    pub const NAME: &'static str = "mail";
-
     pub const fn new(store: Arc<Store>, relay: MailSettings) -> Self {
         Self { store, relay, is_relay_unusable: false }
     }
@@ -69,7 +67,9 @@ impl MailJob {
             step = if self.is_relay_unusable { Step::Idle } else { Step::Busy };
             control.advance(0, 1);
         }
-        control.set_obstacle(problem(self.store.mail().history().await?, self.store.now()));
+        // A former primary can no longer show that its relay works.
+        let (history, is_held) = (self.store.mail().history().await?, self.store.mail().is_held().await?);
+        control.set_obstacle(problem(history, self.store.now()).filter(|_| !is_held));
         Ok(step)
     }
 
@@ -144,7 +144,7 @@ fn problem(history: RelayHistory, now: Timestamp) -> Option<String> {
 
 impl Job for MailJob {
     fn name(&self) -> &'static str {
-        Self::NAME
+        "mail"
     }
 
     fn pause(&self) -> Duration {

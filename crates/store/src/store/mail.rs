@@ -41,7 +41,7 @@ const CLAIM: Duration = Duration::from_secs(60);
 const ACCOUNT: &str = "account/";
 const NOTICE: &str = "notice/";
 
-/// What the texts of mail say about the site.
+/// Name and address of the site, for the texts of mail.
 pub struct MailSite {
     pub name: String,
     /// Address of the console, with a slash at its end.
