@@ -36,7 +36,7 @@ ADMIN = """
     ListReplicationFailures DropReplicationFailures Trace GetImportSource SetImportSource
     ExportSetup ListTrash GetTrash SetTrash ListTrashEntries EmptyTrash RestoreTrashEntry PreviewRestore StartRestore
     ListRestores GetRestore CancelRestore ListBackupPlans StartBackup DeleteBackupPlan RestoreFromBackup
-    GetSite AddStandby RemoveStandby PromoteSite SendSiteMessage
+    GetSite AddStandby RemoveStandby PromoteSite SendSiteMessage GetMail SendTestMail GetSettings GetLog GetAuditLog
 """
 
 MINIO = {

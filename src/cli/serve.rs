@@ -287,6 +287,7 @@ fn serve(
     let started = if is_trial { server::start_trial(config) } else { server::start_serving(config) };
     let (running, startup_message) = started.context("the server could not start")?;
     address_file::write(&settings.2, &running, startup_message.credentials_file());
+    let mut settings = SettingsReloader::new(settings, log.clone(), running.live_settings.clone());
     tracing::info!("{}", startup_message.copies());
     startup_message.warnings().iter().for_each(|line| tracing::warn!("{line}"));
     match is_temporary {
@@ -298,7 +299,6 @@ fn serve(
     let websites = running.website_address.map(tracing::field::display);
     tracing::info!(address = %running.address, admin = %running.admin_address, websites, "ready");
     notify_service_manager();
-    let mut settings = SettingsReloader::new(settings, log.clone(), running.live_settings.clone());
     // Everything that SIGHUP reloads, in this order.
     let reloads: &mut [&mut dyn FnMut()] =
         &mut [&mut || settings.reload(), &mut || running.reload_certificates()];

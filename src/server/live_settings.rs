@@ -6,6 +6,7 @@ use std::time::Duration;
 use holdall_core::config::Config;
 use holdall_core::config::LiveSetting;
 use holdall_core::sys::metrics::Metrics;
+use holdall_front::api::admin::ShownSettings;
 use holdall_front::gateway::rate_limit::RateLimiter;
 use holdall_jobs::jobs::EventLimits;
 use holdall_jobs::jobs::SweepSettings;
@@ -18,6 +19,7 @@ pub struct LiveSettings {
     pub(super) sweep: LiveSetting<SweepSettings>,
     pub(super) scrub_interval: LiveSetting<Duration>,
     pub(super) access_log_interval: LiveSetting<Duration>,
+    pub(super) shown: ShownSettings,
 }
 
 impl LiveSettings {
@@ -29,6 +31,7 @@ impl LiveSettings {
             sweep: sweep(config).into(),
             scrub_interval: config.jobs.scrub_interval.into(),
             access_log_interval: config.jobs.access_log_interval.into(),
+            shown: ShownSettings::default(),
         }
     }
 

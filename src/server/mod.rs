@@ -37,6 +37,7 @@ mod open_files;
 mod pages;
 pub mod part_store;
 pub(crate) mod plan;
+mod recent_log;
 mod recovery;
 pub(crate) mod reload;
 mod remembered;
@@ -267,8 +268,8 @@ fn start_on(
     let access_logs = jobs::access_logs(&live_settings, &service, &store, &machine);
     let (registry, connect) = (jobs.registry(), migration::connect);
     let backend = Arc::new(ServerControl::new(&store, &service, registry, targets, replication, connect));
-    let state = admin_state(&store, &is_stopping, authenticator, backend).with_start_problems(problems);
-    let state = health.watch(state.with_pipeline(&pipeline));
+    let state = admin_state(&store, &is_stopping, authenticator, backend);
+    let state = health.watch(state.with_settings(&live_settings.shown, problems).with_pipeline(&pipeline));
     let public = pages.start(config, s3_listener, (&pipeline, state.clone()), &machine, tls.as_ref())?;
     let admin = admin::start(admin_listener, tls.filter(|_| config.tls.is_used_by_admin()), state);
     let admin = admin.map_err(|error| Error::Listener { which: "admin", address: admin_address, error })?;

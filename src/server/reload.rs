@@ -26,6 +26,7 @@ impl SettingsReloader {
         log: LogFilters,
         live: LiveSettings,
     ) -> Self {
+        live.shown.set(&loaded);
         Self { sources, machine, in_force: loaded, log, live }
     }
 
@@ -53,6 +54,7 @@ impl SettingsReloader {
             tracing::info!(setting = setting.key, "the changed setting applies now");
             self.in_force.adopt(setting, &newer);
         }
+        self.live.shown.set(&self.in_force);
         for setting in &others {
             tracing::warn!(setting = setting.key, "the changed setting applies after a restart");
         }

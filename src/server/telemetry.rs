@@ -30,6 +30,7 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 
 use super::audit_file;
 use super::audit_file::AuditFlushGuard;
+use super::recent_log::RecentLog;
 use holdall_core::base::Escaping;
 use holdall_core::config::Audit;
 use holdall_core::config::Level;
@@ -40,7 +41,7 @@ use holdall_core::sys::trace::RequestScope;
 use holdall_service::iam::audit;
 
 /// Log target of the access log (`http::access_log`).
-const ACCESS: &str = "holdall::access";
+pub(super) const ACCESS: &str = "holdall::access";
 
 /// The running log. The caller must keep it until the process ends.
 pub struct RunningLog {
@@ -99,7 +100,7 @@ pub fn start(log: &Log, audit: &Audit) -> Result<RunningLog, String> {
             .map_event_format(JsonLine),
         filter,
     });
-    let registry = tracing_subscriber::registry().with(all).with(audited);
+    let registry = tracing_subscriber::registry().with(all).with(audited).with(RecentLog);
     let filter = Arc::clone(&filters.server_log);
     let started = match log.json {
         true => {

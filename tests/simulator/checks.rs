@@ -24,6 +24,7 @@ use crate::world::call;
 use crate::world::elements;
 use crate::world::ensure;
 use crate::world::json_of;
+use crate::world::require;
 use crate::world::success;
 
 struct NoProgress;
@@ -54,8 +55,17 @@ impl World<'_> {
             .flatten()
             .try_for_each(|bucket| self.time.until(|| self.check_replica(bucket)))?;
         self.check_events()?;
+        self.check_mail()?;
         self.time.until(|| self.check_archive())?;
         self.sites.iter().try_for_each(|site| self.time.until(|| check_health(site)))
+    }
+
+    /// Waits until a new mail has arrived, and the queue is empty.
+    fn check_mail(&self) -> Result<(), String> {
+        self.relay.take();
+        self.command(0, "POST", "mail/test", &serde_json::json!({ "to": "last@example.com" }))?;
+        self.time.until(|| require(self.sites[0].ask("mail")?, |mail| mail["waiting"] == 0).map(drop))?;
+        ensure(self.relay.take().iter().any(|name| name == "last"), || "a mail was lost".to_owned())
     }
 
     /// Waits until the primary and the standby are equal to the model, and have the same trash.

@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::Value;
@@ -12,6 +13,7 @@ use crate::cable::Cable;
 use crate::database::Database;
 use crate::harness::client::Client;
 use crate::harness::raw::Reply;
+use crate::harness::relay::MailRelay;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
 use crate::harness::server::Server;
@@ -43,6 +45,7 @@ pub struct World<'a> {
     pub receiver: Receiver,
     receiver_cable: Cable,
     pub receiver_arn: String,
+    pub relay: Arc<MailRelay>,
     pub backups: TempDir,
     /// The actions of IAM, and the methods and paths of the admin API, that were sent.
     pub calls: RefCell<BTreeSet<String>>,
@@ -103,6 +106,7 @@ impl<'a> World<'a> {
             receiver_cable: Cable::to(receiver.address),
             receiver,
             receiver_arn: String::new(),
+            relay: MailRelay::start(),
             backups: tempfile::tempdir().unwrap(),
             calls: RefCell::default(),
             next_number: 0,
@@ -120,6 +124,7 @@ impl<'a> World<'a> {
         let volumes = if self.features.contains(&Feature::DiskFaults) { 3 } else { 1 };
         let database = self.features.contains(&Feature::PostgreSql).then(|| Database::create(self.time));
         self.sites.push(Site::start(volumes, database, |config| {
+            config.site = self.relay.site();
             if let Some(Outside { cable, .. }) = &self.archive {
                 let archive = &mut config.archive;
                 (archive.endpoint, archive.bucket) = (Some(cable.url()), Some("cold".to_owned()));

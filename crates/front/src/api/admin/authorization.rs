@@ -5,6 +5,7 @@
 //! - Volumes, jobs, targets, quotas, compression, the trash and restores belong to the main account. No policy of another account reaches them.
 //! - Operations that could give the caller more permissions than IAM does are for the root user alone: accounts, their users and
 //!   keys, setups, backups, the standby, and the migration to another database.
+//!   So are the logs, which name objects, people and keys of all accounts; a key of root with a policy of its own does not read them.
 //! - A replication target receives the content of a bucket, so the caller also needs the permission of S3 to replicate it.
 
 use super::body;
@@ -17,6 +18,7 @@ use super::handler::Sender;
 use super::identity::percent_decode;
 use super::labels::LabelChange;
 use super::recovery::owner_if_allowed;
+use super::status::is_root;
 use super::wire;
 use crate::base::MAIN_CANONICAL_ID;
 use crate::base::VolumeId;
@@ -74,7 +76,10 @@ async fn check(
     let identity = caller.identity.caller().ok_or_else(AdminError::unsigned)?;
     let context = request.context(service);
     let required = permission.required();
-    if is_reserved_for_root(request.operation) && !identity.is_operator() {
+    let is_log = matches!(request.operation, Operation::GetLog | Operation::GetAuditLog);
+    if is_reserved_for_root(request.operation) && !identity.is_operator()
+        || is_log && !is_root(request.sender)
+    {
         context.log_denial(&required);
         return Err(AdminError::new(
             AdminErrorKind::Forbidden,
@@ -294,5 +299,6 @@ const fn is_recorded(operation: Operation) -> bool {
             | Operation::AddStandby
             | Operation::RemoveStandby
             | Operation::PromoteSite
+            | Operation::SendTestMail
     )
 }

@@ -91,6 +91,11 @@ pub(super) enum Operation {
     RemoveStandby,
     PromoteSite,
     SendSiteMessage,
+    GetMail,
+    SendTestMail,
+    GetSettings,
+    GetLog,
+    GetAuditLog,
 }
 
 impl Operation {
@@ -150,6 +155,7 @@ impl Operation {
                 | Self::RestoreFromBackup
                 | Self::AddStandby
                 | Self::SendSiteMessage
+                | Self::SendTestMail
         )
     }
 }
@@ -254,6 +260,11 @@ pub(super) const ENDPOINTS: &[Endpoint] = &[
     endpoint("DELETE", "/admin/v1/site/standby", Operation::RemoveStandby),
     endpoint("POST", "/admin/v1/site/promote", Operation::PromoteSite),
     endpoint("POST", "/admin/v1/site/messages", Operation::SendSiteMessage),
+    endpoint("GET", "/admin/v1/mail", Operation::GetMail),
+    endpoint("POST", "/admin/v1/mail/test", Operation::SendTestMail),
+    endpoint("GET", "/admin/v1/settings", Operation::GetSettings),
+    endpoint("GET", "/admin/v1/log", Operation::GetLog),
+    endpoint("GET", "/admin/v1/audit-log", Operation::GetAuditLog),
 ];
 
 /// Result of the lookup of a method and a path.

@@ -30,6 +30,8 @@ use super::import;
 use super::labels;
 use super::labels::LabelledVolume;
 use super::labels::VolumeAddition;
+use super::logs;
+use super::mail;
 use super::recovery;
 use super::refused_events;
 use super::replication;
@@ -245,6 +247,11 @@ impl<'a> AdminRequest<'a> {
             | Operation::RemoveStandby
             | Operation::PromoteSite
             | Operation::SendSiteMessage => recovery::handle(self).await,
+            Operation::GetMail => mail::state(self).await,
+            Operation::SendTestMail => mail::send_test(self).await,
+            Operation::GetSettings => Ok(self.state.settings.reply()),
+            Operation::GetLog => Ok(logs::reply(&[&logs::SERVER])),
+            Operation::GetAuditLog => Ok(logs::reply(&[&logs::CHANGES, &logs::REFUSALS])),
         }
     }
 

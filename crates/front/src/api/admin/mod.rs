@@ -28,6 +28,8 @@ mod health_job;
 pub mod identity;
 pub mod import;
 pub mod labels;
+pub mod logs;
+mod mail;
 mod process;
 pub mod protection;
 pub mod recovery;
@@ -38,6 +40,7 @@ mod replication_control;
 pub mod replication_report;
 mod routes;
 mod server_control;
+mod settings;
 mod status;
 pub mod trace;
 pub mod wire;
@@ -88,6 +91,7 @@ pub use remote_targets::ServerTargets;
 pub use replication_control::ReplicationControl;
 pub use server_control::RootKey;
 pub use server_control::ServerControl;
+pub use settings::ShownSettings;
 
 /// Maximum number of connections. A few metric scrapers and health probes need no more.
 const CONNECTIONS_MAX: usize = 64;
@@ -114,6 +118,7 @@ pub struct AdminState {
     ready_for: Option<[ReadinessCheck; 2]>,
     /// Problems that the start has found. They last until a restart.
     start_problems: Vec<String>,
+    settings: ShownSettings,
 }
 
 impl AdminState {
@@ -137,6 +142,7 @@ impl AdminState {
             store,
             ready_for: None,
             start_problems: Vec::new(),
+            settings: ShownSettings::default(),
         }
     }
 
@@ -146,10 +152,10 @@ impl AdminState {
         Self { store: Arc::downgrade(store), ready_for: Some(ready_for), ..self }
     }
 
-    /// Makes the status name the problems that the start has found.
+    /// Shows the settings in force, and makes the status name the problems that the start has found.
     #[doc(hidden)]
-    pub fn with_start_problems(self, start_problems: Vec<String>) -> Self {
-        Self { start_problems, ..self }
+    pub fn with_settings(self, settings: &ShownSettings, start_problems: Vec<String>) -> Self {
+        Self { settings: settings.clone(), start_problems, ..self }
     }
 
     /// Lets the gateway of this pipeline count and audit wrong credentials. Its rate limits do not apply here,

@@ -203,7 +203,7 @@ async fn add_replication_targets(state: &AdminState, survey: &mut Survey) -> Res
 }
 
 /// Returns whether the sender is the root user of the deployment, and has no policy that limits its key.
-fn is_root(sender: Sender<'_>) -> bool {
+pub(super) fn is_root(sender: Sender<'_>) -> bool {
     match sender {
         Sender::Operator(_) => true,
         Sender::Administrator(context) => {
