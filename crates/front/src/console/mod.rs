@@ -190,6 +190,7 @@ impl FrontEnd for Console {
 
     fn add_headers(&self, request: &Request<'_>, _: &RequestLog, reply: &mut Reply) {
         if request.path.starts_with(LINK_PATH) {
+            reply.set("content-security-policy", CONFINED);
             reply.set("x-content-type-options", "nosniff");
             reply.set("referrer-policy", "no-referrer");
         }
