@@ -15,7 +15,7 @@ Writes the URL into $configuration, and starts the service now and at every boot
 credentials and a link that creates the first administrator.
 
 NAME must lead to this machine. Unless the configuration has a certificate, a proxy or another authority, the server
-gets its certificate from Let's Encrypt, which accepts the terms of that authority.
+gets its certificate from Let's Encrypt, and you accept the terms of that authority.
 END
 }
 
