@@ -23,13 +23,16 @@ export async function register(visitor, server, fields, options) {
   return guest;
 }
 
-/** Registers a person with the rights of an administrator, and signs them in. @param {Visitor} visitor @param {Server} server */
-export async function administratorOf(visitor, server) {
+/** Registers a person whose policy allows these actions on everything. @param {Server} server @param {string[]} actions */
+export async function personWith(server, ...actions) {
   const person = await server.person("chief");
-  const document = JSON.stringify({ Version: "2012-10-17", Statement: [{ Effect: "Allow", Action: ["iam:*", "s3:*", "holdall:*"], Resource: "*" }] });
+  const document = JSON.stringify({ Version: "2012-10-17", Statement: [{ Effect: "Allow", Action: actions, Resource: "*" }] });
   await server.iam("PutUserPolicy", { UserName: person.name, PolicyName: "all", PolicyDocument: document });
-  return signIn(visitor, server, person);
+  return person;
 }
+
+/** Registers a person with the rights of an administrator, and signs them in. @param {Visitor} visitor @param {Server} server */
+export const administratorOf = async (visitor, server) => signIn(visitor, server, await personWith(server, "iam:*", "s3:*", "holdall:*"));
 
 /**
  * Runs a check on a server of its own, as a registered person with the rights of an administrator.

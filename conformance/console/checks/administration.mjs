@@ -5,7 +5,8 @@ import { Server } from "../server.mjs";
 
 /** @typedef {import("../visitor.mjs").Visitor} Visitor */
 
-const PAGES = ["overview", "buckets", "buckets/all-pages", "buckets/all-pages/policy", "trash", "trash/all-pages", "volumes", "jobs", "events", "replication", "accounts"];
+const PAGES = ["overview", "buckets", "buckets/all-pages", "buckets/all-pages/policy", "trash", "trash/all-pages", "volumes", "jobs", "events", "replication", "accounts",
+  "backups", "site", "mail", "configuration", "log", "audit"];
 
 /** @param {Visitor} visitor */
 async function allPages(visitor) {

@@ -39,7 +39,7 @@ async function pictures(visitor) {
   await visitor.signOut();
   await visitor.signIn();
   await visitor.go("overview");
-  await visitor.sees("No faults found");
+  await visitor.sees("Your data is not fully protected");
   await page.locator("dd").getByText("…").first().waitFor({ state: "detached" });
   await take("overview");
 }

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { administratorOf, fillIn, PASSWORD, register, signIn } from "../accounts.mjs";
+import { administratorOf, fillIn, PASSWORD, personWith, register, signIn } from "../accounts.mjs";
 import { guestAt, submit } from "../guest.mjs";
 import { Server } from "../server.mjs";
 
@@ -170,8 +170,35 @@ async function changed(visitor, server, receive) {
   await assert.rejects(server.api("POST", "sign-in", { user: email, password: PASSWORD }), /AccessDenied/);
 }
 
+/** The server first has a wrong password for the relay. @param {Visitor} visitor @param {Server} server @param {Receive} receive */
+async function tested(visitor, server, receive) {
+  const right = server.settings;
+  await server.stop(true);
+  server.settings = { ...right, HOLDALL_MAIL_PASSWORD: "wrong" };
+  await server.run();
+  const operator = await signIn(visitor, server, await personWith(server, "holdall:GetMail", "holdall:SendTestMail"));
+  await assert.rejects(server.api("POST", "admin/v1/mail/test", { to: "a@example.com\r\nDATA" }), /: 400 /);
+  await operator.go("mail");
+  await submit(operator, { to: "ops@example.com" });
+  await operator.sees("cannot send mail through");
+  await operator.isAccessible();
+  await operator.picture("mail");
+  const reasons = async () => String((await server.api("GET", "admin/v1/status")).reasons);
+  assert.match(await reasons(), /the job mail failed/);
+  const metrics = await (await fetch(`http://127.0.0.1:${server.ports[1]}/metrics`)).text();
+  assert.match(metrics, /holdall_mails_total{outcome="deferred"} [1-9]/);
+  assert.match(metrics, /holdall_component_state{kind="job",name="mail",state="failing"} 1/);
+  await server.stop(true);
+  server.settings = right;
+  await server.run();
+  await server.api("POST", "admin/v1/jobs/mail/start");
+  assert.match((await receive("ops@example.com", "")).subject, /Test mail/);
+  await visitor.until(async () => assert.equal(await reasons(), ""));
+}
+
 /** A running console has its own settings. */
 export const checks = process.env.HOLDALL_CONSOLE ? [] : [
   ["a confirmed address gets a link for a new password, which works once", withMail(false, forgotten), { long: true, person: true }],
+  ["a test mail shows a failing relay, and arrives after the correction", withMail(true, tested), { long: true, patience: 90 }],
   ["an address is added and removed, with STARTTLS and a password", withMail(true, changed), { long: true, person: true }],
 ];

@@ -216,7 +216,8 @@ async function lostAnswer(visitor) {
 /** @param {Visitor} visitor */
 async function pagesOfAdministrators(visitor) {
   const { page } = visitor;
-  for (const address of ["overview", "buckets", "volumes", "jobs", "events", "replication", "accounts", "people", "groups", "policies", "invitations"]) {
+  for (const address of ["overview", "buckets", "volumes", "jobs", "events", "replication", "accounts", "people", "groups", "policies", "invitations",
+    "backups", "site", "mail", "configuration", "log", "audit"]) {
     await visitor.go(address);
     await page.reload();
     await page.locator(".problem").first().waitFor();

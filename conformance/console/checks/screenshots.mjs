@@ -70,6 +70,7 @@ async function stage(visitor) {
   /** @type {Scene[]} */
   const root = [
     ...pages(`files people people/${person.name} groups policies invitations simulator overview buckets buckets/records trash volumes jobs events replication accounts`),
+    ...pages("backups site mail configuration log audit"),
     ["object", "files/records/", chosen("2026.csv", "info")],
     ["rewind", "files/records/", async ({ page }) => {
       await page.locator(".view").click();

@@ -38,6 +38,8 @@ const FILES: &[File] = files![
     "pages/administration/buckets.js" "pages/administration/chart.js" "pages/administration/delete-bucket.js"
     "pages/administration/documents.js" "pages/administration/editor.js" "pages/administration/events.js" "pages/administration/figures.js"
     "pages/administration/jobs.js" "pages/administration/overview.js" "pages/administration/replication.js"
+    "pages/administration/backups.js" "pages/administration/configuration.js" "pages/administration/logs.js"
+    "pages/administration/mail.js" "pages/administration/site.js"
     "pages/administration/settings.js" "pages/administration/trash.js" "pages/administration/volumes.js"
     "pages/files/actions.js" "pages/files/buckets.js" "pages/files/calls.js" "pages/files/changes.js" "pages/files/destination.js"
     "pages/files/dialogs.js" "pages/files/download.js" "pages/files/drag.js" "pages/files/editor.js" "pages/files/entries.js"

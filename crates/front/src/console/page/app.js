@@ -25,6 +25,9 @@ import { clearFloating, confirm, Floating, Icon, Menu, Problem, Trouble } from '
 
 const ADMIN_TEXTS = ['people', 'administration'];
 
+/** @param {'ServerLog' | 'AuditLog'} name */
+const loadLog = async name => ({ default: (await import('./pages/administration/logs.js'))[name] });
+
 /**
  * Pages by the first part of their address. A page is loaded when it is first shown.
  * @type {Record<string, PageEntry>}
@@ -51,11 +54,17 @@ const PAGES = {
   reset: { texts: ['accounts'], load: () => import('./pages/reset.js'), isPublic: true },
   overview: { section: 'administration', order: 10, title: 'administration.overview', icon: 'chart', texts: ADMIN_TEXTS, load: () => import('./pages/administration/overview.js') },
   buckets: { section: 'administration', order: 20, title: 'administration.bucketSettings', icon: 'bucket', texts: ADMIN_TEXTS, load: () => import('./pages/administration/buckets.js') },
-  trash: { section: 'administration', order: 25, title: 'administration.trash', icon: 'trash', texts: ADMIN_TEXTS, load: () => import('./pages/administration/trash.js') },
-  volumes: { section: 'administration', order: 30, title: 'administration.volumes', icon: 'disk', texts: ADMIN_TEXTS, load: () => import('./pages/administration/volumes.js') },
-  jobs: { section: 'administration', order: 40, title: 'administration.jobs', icon: 'history', texts: ADMIN_TEXTS, load: () => import('./pages/administration/jobs.js') },
+  trash: { section: 'protection', order: 50, title: 'administration.trash', icon: 'trash', texts: ADMIN_TEXTS, load: () => import('./pages/administration/trash.js') },
+  volumes: { section: 'protection', order: 10, title: 'administration.volumes', icon: 'disk', texts: ADMIN_TEXTS, load: () => import('./pages/administration/volumes.js') },
+  jobs: { section: 'server', order: 10, title: 'administration.jobs', icon: 'history', texts: ADMIN_TEXTS, load: () => import('./pages/administration/jobs.js') },
   events: { section: 'administration', order: 50, title: 'administration.events', icon: 'bell', texts: ADMIN_TEXTS, load: () => import('./pages/administration/events.js') },
-  replication: { section: 'administration', order: 60, title: 'administration.replication', icon: 'sync', texts: ADMIN_TEXTS, load: () => import('./pages/administration/replication.js') },
+  replication: { section: 'protection', order: 40, title: 'administration.replication', icon: 'sync', texts: ADMIN_TEXTS, load: () => import('./pages/administration/replication.js') },
+  backups: { section: 'protection', order: 20, title: 'administration.backups', icon: 'archive', texts: ADMIN_TEXTS, load: () => import('./pages/administration/backups.js') },
+  site: { section: 'protection', order: 30, title: 'administration.secondSite', icon: 'globe', texts: ADMIN_TEXTS, load: () => import('./pages/administration/site.js') },
+  mail: { section: 'server', order: 20, title: 'administration.mail', icon: 'mail', texts: ADMIN_TEXTS, load: () => import('./pages/administration/mail.js') },
+  configuration: { section: 'server', order: 30, title: 'administration.configuration', icon: 'settings', texts: ADMIN_TEXTS, load: () => import('./pages/administration/configuration.js') },
+  log: { section: 'server', order: 40, title: 'administration.log', icon: 'list', texts: ADMIN_TEXTS, load: () => loadLog('ServerLog') },
+  audit: { section: 'server', order: 50, title: 'administration.audit', icon: 'key', texts: ADMIN_TEXTS, load: () => loadLog('AuditLog') },
   accounts: { section: 'administration', order: 70, title: 'administration.accounts', icon: 'people', texts: ADMIN_TEXTS, load: () => import('./pages/administration/accounts.js') },
   s: { load: () => import('./pages/visit.js'), isPublic: true },
   'sign-in': { texts: ['accounts'], load: () => import('./pages/sign-in.js'), isPublic: true },
@@ -64,8 +73,10 @@ const PAGES = {
 /** Sections of the navigation. Pages of `account` are in the menu with the name of the person. */
 const SECTIONS = {
   files: { title: '', isVisible: () => true },
-  people: { title: 'common.people', isVisible: isAdministrator },
   administration: { title: 'common.administration', isVisible: isAdministrator },
+  people: { title: 'common.people', isVisible: isAdministrator },
+  protection: { title: 'administration.protection', isVisible: isAdministrator },
+  server: { title: 'administration.server', isVisible: isAdministrator },
   account: { title: '', isVisible: () => false },
 };
 
@@ -131,11 +142,14 @@ function Navigation({ current }) {
       <div class="pages">
         ${Object.entries(SECTIONS).map(([section, { title, isVisible }]) => {
           const links = isVisible() ? linksOf(section) : [];
-          return links.length > 0 && html`${title && html`<h2>${t(title)}</h2>`}<ul>
+          const list = html`<ul>
             ${links.map(({ id, title, icon, address }) => html`<li key=${id}><a href=${address} aria-current=${id === current ? 'page' : null} onClick=${close}>
               ${icon && html`<${Icon} name=${icon} />`}${title}
             </a></li>`)}
           </ul>`;
+          // All sections together are taller than a screen.
+          const isOpen = section === 'administration' || links.some(({ id }) => id === current);
+          return links.length > 0 && (title ? html`<details open=${isOpen}><summary>${t(title)}</summary>${list}</details>` : list);
         })}
       </div>
       ${home && html`<${UsedSpace} space=${home} />`}

@@ -2,6 +2,7 @@
 import { html, useEffect, useState } from '../../vendor/preact.js';
 import { send } from '../../client.js';
 import { isOrdinary } from '../../places.js';
+import { session } from '../../session.js';
 import { t } from '../../text.js';
 import { confirm, describe, Problem, Progress } from '../../ui.js';
 
@@ -44,6 +45,12 @@ export const Refusal = ({ error }) =>
   error?.status === 403 && error.code === 'AccessDenied'
     ? html`<p class="problem" role="alert">${words('denied')}${!isOrdinary() && html`<br /><small>${error.message}</small>`}</p>`
     : html`<${Problem} error=${error} />`;
+
+/** This only hides buttons: the server decides what is allowed. */
+export const isRoot = () => Boolean(session()?.arn.endsWith(':root'));
+
+/** Tells other administrators why a page has no buttons. */
+export const ForRoot = () => !isRoot() && html`<p class="muted">${words('forRoot')}</p>`;
 
 /** Loads again every few seconds while somebody looks at the page. @param {() => void} reload */
 export function useRefresh(reload) {

@@ -31,14 +31,26 @@ function ratesOf(before, after) {
   return seconds > 0 && rates.every(rate => rate >= 0) ? rates : null;
 }
 
+/** Rates in a chart: those of five minutes. */
+const RATES = 60;
+
+/** A small chart of the last rates, with the newest at its end. @param {{ values: number[] }} properties */
+function Trend({ values }) {
+  const top = Math.max(...values, 1);
+  const points = values.map((value, index) => `${index},${1 - value / top}`);
+  return html`<svg class="trend" viewBox=${`0 0 ${Math.max(values.length - 1, 1)} 1`} preserveAspectRatio="none" aria-hidden="true"><polyline points=${points.join(' ')} /></svg>`;
+}
+
 export function Traffic() {
   const { data, error, reload } = useLoad(signal => call('GET', 'traffic', undefined, { signal }), []);
-  const [[before, after], setSamples] = useState(/** @type {(Counters | undefined)[]} */ ([]));
-  useEffect(() => setSamples(([, last]) => [last, data]), [data]);
+  const [samples, setSamples] = useState(/** @type {Counters[]} */ ([]));
+  useEffect(() => setSamples(old => (data ? [...old.slice(-RATES), data] : [])), [data]);
   useRefresh(reload);
-  const rates = before && after && ratesOf(before, after);
+  const history = samples.slice(1).map((after, index) => ratesOf(samples[index], after));
+  const rates = history.at(-1);
   /** @param {number} index @param {(rate: number) => string} format */
-  const shown = (index, format) => (rates ? format(Math.round(rates[index] * 10) / 10) : '…');
+  const shown = (index, format) =>
+    html`${rates ? format(Math.round(rates[index] * 10) / 10) : '…'}<${Trend} values=${history.flatMap(rates => rates?.[index] ?? [])} />`;
   return html`<section class="card wide figures" aria-label=${words('traffic')}>
     <h2>${words('traffic')}</h2>
     <${Refusal} error=${error} />
