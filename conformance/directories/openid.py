@@ -347,6 +347,33 @@ def teams(company: Company) -> None:
     true("newer token" in refusal(enter, company, "ida", groups=["Design team"], iat=int(time.time()) - 60), "an older token")
 
 
+@check("a share follows a person who is renamed at the provider, and reaches no namesake")
+def renamed(company: Company) -> None:
+    site = company.site
+    site.restart({**company.settings, "HOLDALL_CONSOLE_EXTERNAL_HOMES": "true"})
+    site.client("iam").create_group(GroupName="choir", Path="/openid/files/choir/")
+    owner = enter(company, "lea", policy="red", groups=["choir"])
+    site.client("s3", keys_of(owner)).put_object(Bucket=owner["home"], Key="song", Body=b"")
+
+    def colleagues() -> Any:
+        return site.console("files/colleagues", None, keys_of(owner), "GET")["people"]
+
+    def share(name: str, user_id: str | None = None) -> str:
+        document = {"bucket": owner["home"], "key": "song", "access": "read", "name": name, "user_id": user_id}
+        return str(site.console("files/shares", document, keys_of(owner), "PUT")["id"].split("/")[1])
+
+    for login in ("max", "maxi", "maxine"):
+        enter(company, "max", policy="red", groups=["choir"], preferred_username=login)
+    (colleague,) = colleagues()
+    equal((colleague["login"], share("maxine")), ("maxine", colleague["id"]))
+    for login in ("max", "maxi", "maxine"):
+        enter(company, f"namesake of {login}", policy="red", preferred_username=login)
+        true("NoSuchEntity" in refusal(share, login), f"two people have had the name {login}")
+    equal((colleagues(), share(colleague["name"], colleague["id"])), ([colleague], colleague["id"]))
+    enter(company, "max", policy="red", groups=[])
+    equal(colleagues(), [], "after leaving the group")
+
+
 @check("with openid.absence_limit, keys, links and shares stop until the next sign-in")
 def absence(company: Company) -> None:
     site, settings = company.site, {**company.settings, "HOLDALL_CONSOLE_EXTERNAL_HOMES": "true"}

@@ -78,6 +78,7 @@ impl World<'_> {
                         check_documents(site, bucket)?;
                     }
                     check_usage(site, bucket)?;
+                    self.check_activity(site, bucket)?;
                     self.check_rights(site, bucket, role == "primary")
                 };
                 self.time.until(check).map_err(|message| format!("on the {role}, {message}"))?;

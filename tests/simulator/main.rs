@@ -13,6 +13,7 @@
 //! `make simulate` runs more seeds. `HOLDALL_SIMULATOR_SEED=7 HOLDALL_SIMULATOR_RUNS=1 make simulate` repeats one run. The seed
 //! determines the steps, but not the order in which the threads of the servers run.
 
+mod activity;
 mod buckets;
 mod cable;
 mod checks;

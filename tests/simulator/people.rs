@@ -24,6 +24,9 @@ use crate::world::success;
 pub const LIST_ALL: &str =
     r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:ListBucket","Resource":"*"}]}"#;
 
+/// Keeps one user from reading one of the two folders between which files move.
+const DENY_FOLDER: &str = r#"{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Action":"s3:GetObject","Resource":"arn:aws:s3:::*/other/*"}]}"#;
+
 fn inline_policy() -> String {
     format!("PolicyName=list&PolicyDocument={}", encoded(LIST_ALL))
 }
@@ -61,6 +64,12 @@ impl World<'_> {
 
     fn create_user(&mut self, user: &'static str) -> Result<(), String> {
         self.iam("CreateUser", &format!("UserName={user}"))?;
+        if user == USERS[0] {
+            self.iam(
+                "PutUserPolicy",
+                &format!("UserName={user}&PolicyName=deny&PolicyDocument={}", encoded(DENY_FOLDER)),
+            )?;
+        }
         self.change_user(user, UserChange::CreateKey).map(drop)
     }
 

@@ -7,8 +7,11 @@ use super::calls::Call;
 use super::calls::json as reply;
 use super::calls::unknown_call;
 use super::people::name as checked_name;
+use crate::base::Timestamp;
 use crate::http::reply::Reply;
 use crate::iam::Name;
+use crate::iam::people::colleagues;
+use crate::iam::people::notices;
 use crate::iam::share_offer;
 use crate::ops::files::FileLayer;
 use crate::ops::files::change::ChangeOutcome;
@@ -34,6 +37,12 @@ struct ConsentChoice {
     asks_first: bool,
 }
 
+/// The time of the newest notice that a person has read.
+#[derive(Deserialize)]
+struct ReadNotices {
+    until: Timestamp,
+}
+
 /// A user to block.
 #[derive(Deserialize)]
 struct SenderName {
@@ -54,9 +63,16 @@ pub(super) async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<
         ("POST", "restore") => change(call, &files, FileTaskKind::Restore).await?,
         ("GET", "tasks") => reply(&json!({ "tasks": files.tasks().await? })),
         ("POST", "trash") => reply(&files.deleted(&subject()?.bucket, &subject()?.key).await?),
+        ("POST", "details") => reply(&Box::pin(files.details(&subject()?.bucket, &subject()?.key)).await?),
+        ("GET", "colleagues") => {
+            reply(&json!({ "people": colleagues::list(&call.iam(colleagues::ACTION)?).await? }))
+        }
+        ("GET", "notices") => {
+            reply(&json!({ "notices": files.notices(&call.iam(share_offer::ACTION)?).await? }))
+        }
         ("GET", "teams") => reply(&json!({ "teams": files.teams().await? })),
         ("PUT", "teams") => reply(&json!({ "bucket": files.put_team(&call.document()?).await? })),
-        (_, name @ ("offers" | "blocked")) => Box::pin(consent(call, method, name)).await?,
+        (_, name @ ("offers" | "blocked" | "notices")) => Box::pin(consent(call, method, name)).await?,
         (_, name @ ("tasks" | "teams" | "purge" | "versions" | "restore-version" | "shares")) => {
             about(call, &files, (method, name), subject()?).await?
         }
@@ -105,6 +121,7 @@ async fn consent(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, Err
         ("PUT", "blocked") => {
             share_offer::block(iam, &checked_name(&call.document::<SenderName>()?.name, Name::LONG)?).await?;
         }
+        ("DELETE", "notices") => notices::mark_read(iam, call.document::<ReadNotices>()?.until).await?,
         ("DELETE", "blocked") => share_offer::unblock(iam, &call.document::<FileSubject>()?.id).await?,
         _ => return Err(unknown_call(method, &format!("files/{name}"))),
     }

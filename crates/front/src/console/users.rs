@@ -72,6 +72,7 @@ async fn find(call: &Call<'_>) -> Result<Value, Error> {
     let mut users = Vec::new();
     for FoundUser { user, profile, login } in found {
         users.push(json!({
+            "id": user.id,
             "name": user.name,
             "arn": user.arn(iam.account()),
             "created": iso(user.created),

@@ -22,6 +22,7 @@ use super::transaction::no_such;
 use crate::base::AccountId;
 use crate::base::BucketId;
 use crate::base::Lineage;
+use crate::base::Timestamp;
 use crate::s3::error_code::ErrorCode;
 use crate::store::Transaction;
 use crate::store::UpdateError;
@@ -145,6 +146,7 @@ impl HomeTransfer<'_> {
             is_group: false,
             may_publish: None,
             lineage: Lineage::default(),
+            announced: Timestamp::default(),
         };
         for _ in 0..ATTEMPTS_MAX {
             let (mut transaction, sharing) = (Transaction::new(), service.store.sharing());

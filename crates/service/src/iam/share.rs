@@ -362,6 +362,7 @@ impl IamService {
             transaction.expect_unchanged(row, Some(stored.revision));
             share.may_publish =
                 share.may_publish.or(old.may_publish.filter(|_| old.may_change == share.may_change));
+            share.announced = old.announced;
             return Ok(Some(id.clone()));
         }
         let id = format!("{account}/{recipient}/{}", id::unique("", self.entropy.as_ref()));
@@ -376,21 +377,23 @@ impl IamService {
     /// Writes a share that has been authorized, or changes the one that its recipient has. Returns its id.
     pub(crate) async fn put_share(
         &self,
-        account: AccountId,
+        caller: &Caller,
         bucket: BucketId,
         mut share: FileShare,
+        user_id: Option<&str>,
     ) -> Result<String, Error> {
+        let (account, now) = (caller.account, share.announced);
         let kind = if share.is_group { "group" } else { "user" };
         Name::existing(&share.recipient, Name::LONG)
+            .filter(|_| user_id.is_none_or(|id| Name::existing(id, Name::LONG).is_some()))
             .ok_or_else(|| Error::with(ErrorCode::NoSuchEntity, format!("No {kind} has such a name.")))?;
         let found = match share.is_group {
             true => {
                 self.entity::<Group>(account, &share.recipient).await?.map(|group| (group.id, group.name))
             }
-            false => match self.entity::<User>(account, &share.recipient).await? {
-                Some(user) => Some((user.id, user.name)),
-                None => self.user_by_login(account, &share.recipient).await?.map(|user| (user.id, user.name)),
-            },
+            false => {
+                self.find_recipient(caller, &share.recipient, user_id).await?.map(|user| (user.id, user.name))
+            }
         };
         let recipient;
         (recipient, share.recipient) = found.ok_or_else(|| no_such(kind, &share.recipient))?;
@@ -417,6 +420,13 @@ impl IamService {
             }
             transaction.put(file_keys::share(&id), &share);
             if self.store.identities().commit(transaction).await? {
+                // Strangers cause no mail, and neither does a change of rights.
+                if share.announced == now
+                    && share_offer::public_id(&id) == id
+                    && let Err(error) = Box::pin(self.announce_share(account, &recipient, &share)).await
+                {
+                    tracing::warn!(%error, id, "a share was not announced by mail");
+                }
                 return Ok(share_offer::public_id(&id));
             }
         }

@@ -19,6 +19,7 @@ use super::share::no_such_share;
 use super::share::require_room;
 use super::transaction::no_such;
 use crate::base::AccountId;
+use crate::base::Timestamp;
 use crate::s3::error_code::ErrorCode;
 use crate::store::Transaction;
 use crate::store::file_keys;
@@ -121,7 +122,7 @@ impl IamService {
 }
 
 /// Returns name and unique id of the caller, if it may decide about the shares that it receives.
-fn authorize<'a>(call: &IamContext<'a>) -> Result<(&'a str, &'a str), Error> {
+pub(super) fn authorize<'a>(call: &IamContext<'a>) -> Result<(&'a str, &'a str), Error> {
     // Credentials with a policy of their own must not put files on the computers of their user.
     let is_unlimited = call.context.permissions.sessions.is_empty();
     if !is_unlimited || !call.allows_unless_denied(&call.caller.arn, &call.caller.tags) {
@@ -183,7 +184,8 @@ pub async fn accept(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
         transaction.delete(row.clone());
         // A share that its file does not list could not be revoked.
         if is_listed {
-            transaction.put(file_keys::share(id), &share);
+            transaction
+                .put(file_keys::share(id), &FileShare { announced: Timestamp::default(), ..share.clone() });
         }
         if store.identities().commit(transaction).await? && is_listed {
             let resource = format!("arn:aws:s3:::{}/{} {id}", share.bucket, share.key);

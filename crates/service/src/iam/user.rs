@@ -26,6 +26,7 @@ use crate::s3::error_code::ErrorCode;
 use crate::store::identity_keys;
 use crate::store::records::EntityPolicies;
 use crate::store::records::Group;
+use crate::store::records::RenamedUser;
 use crate::store::records::Tags;
 use crate::store::records::User;
 
@@ -161,6 +162,10 @@ pub async fn update(
                 access_key::rename(transaction, &old, new).await?;
                 share_link::rename(transaction, &user).await?;
                 profile::follow(transaction, &old, Some(new)).await?;
+                transaction.put_row(
+                    identity_keys::renamed_user(call.account, &user.id),
+                    &RenamedUser(user.name.clone()),
+                );
             }
             share::rename(transaction, &user.id, new).await?;
             share::rename_owner(transaction, &user).await?;
@@ -215,13 +220,15 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
         }
         transaction.delete(identity_keys::login(account, &user.id));
         if let Some(key) = external::row_key(&user.id) {
-            transaction.delete(key);
+            external::claim_index::delete_person(transaction, key).await?;
         }
         let links = share_link::delete_all(transaction, &user, None).await?;
         share::delete_all(transaction, &user.id).await?;
         profile::follow(transaction, name, None).await?;
         transaction.delete(identity_keys::sessions(account, &user.id));
         transaction.delete(identity_keys::app_passwords(account, &user.id));
+        transaction.delete(identity_keys::renamed_user(account, &user.id));
+        transaction.delete(identity_keys::notices(account, &user.id));
         transaction.delete(identity_keys::share_names(account, &user.id));
         transaction.delete(identity_keys::team_names(account, &user.id));
         transaction.delete(User::KEY(account, name));

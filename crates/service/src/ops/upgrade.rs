@@ -22,6 +22,7 @@ impl Service {
     pub async fn upgrade(&self) -> Result<(), Error> {
         self.upgrade_to_format_4().await?;
         self.upgrade_files().await?;
+        self.iam.index_claims().await?;
         Ok(self.store.sites().upgrade_to_format_14().await?)
     }
 

@@ -23,6 +23,7 @@ use crate::meta::records::Quota;
 use crate::meta::records::QuotaCharge;
 use crate::meta::records::Upload;
 use crate::s3::acl::Grant;
+use crate::store::authors::client_metadata;
 
 use super::receipts::Receipt;
 use super::uploads::PARTS_MAX;
@@ -42,11 +43,12 @@ const ENDED_UPLOADS_MAX: usize = 1000;
 /// Returns the bytes for which metadata counts.
 fn metadata_bytes(
     headers: &ContentHeaders,
-    pairs: [&[(String, String)]; 2],
+    [metadata, tags]: [&[(String, String)]; 2],
     acl: Option<&[Grant]>,
     encryption: Option<&Encryption>,
 ) -> u64 {
-    let pairs = pairs.into_iter().flatten().map(|(name, value)| name.len() + value.len()).sum::<usize>();
+    let pairs =
+        client_metadata(metadata).chain(tags).map(|(name, value)| name.len() + value.len()).sum::<usize>();
     let key = match encryption.map(|encryption| &encryption.holder) {
         Some(KeyHolder::KeyService { key_id, context, .. }) => key_id.len() + context.len(),
         _ => 0,

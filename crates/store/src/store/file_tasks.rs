@@ -67,7 +67,7 @@ pub struct TaskSender {
 }
 
 impl TaskSender {
-    /// Returns the root user, as which tasks of earlier formats continue.
+    /// Returns the root user, as which restores of the operator run and tasks of earlier formats continue.
     pub fn root() -> Self {
         Self {
             identity: Identity::Authenticated(Arc::new(Caller::main_root(""))),
@@ -76,7 +76,7 @@ impl TaskSender {
         }
     }
 
-    fn cause(&self, operation: Operation) -> ChangeOrigin {
+    pub(super) fn cause(&self, operation: Operation) -> ChangeOrigin {
         let (identity, address) = (self.identity.clone(), self.address);
         ChangeOrigin::Request {
             operation,
@@ -332,7 +332,7 @@ impl TaskStep<'_> {
             }
             FileTaskKind::Delete => self.delete(&from, object).await,
             FileTaskKind::Restore => {
-                match self.store.trash().put_back_as(&self.source, &from, object).await {
+                match self.store.trash().put_back_as(&self.source, &from, object, self.sender).await {
                     Err(UpdateError::Store(error)) => Err(error.into()),
                     result => result.map_err(|_| UpdateError::Refused(())),
                 }

@@ -18,6 +18,7 @@
 
 pub(crate) mod archive;
 pub mod audit;
+pub mod authors;
 pub(crate) mod binding;
 pub(crate) mod blobs;
 mod bucket_cache;

@@ -22,6 +22,7 @@ async fn the_first_start_ends_the_shares_that_no_path_lists() {
             is_group: false,
             may_publish: None,
             lineage: Default::default(),
+            announced: Default::default(),
         };
         store.put_row(files::share(id), &share).await.unwrap();
     }

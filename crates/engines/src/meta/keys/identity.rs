@@ -92,15 +92,6 @@ fn key(kind: Kind, account: Option<AccountId>, names: &[&str]) -> RowKey {
     RowKey::from_parts(ColumnFamily::Identity, bytes)
 }
 
-/// Returns the prefix of the users whose names begin with a text.
-pub fn users_beginning(account: AccountId, text: &str) -> RowKey {
-    let all = key(Kind::User, Some(account), &[]);
-    RowKey::from_parts(
-        ColumnFamily::Identity,
-        [&all.bytes[..], text.to_ascii_lowercase().as_bytes()].concat(),
-    )
-}
-
 /// Returns the key of an account.
 pub fn account(id: AccountId) -> RowKey {
     key(Kind::Account, Some(id), &[])
@@ -321,6 +312,16 @@ pub fn sessions(account: AccountId, user_id: &str) -> RowKey {
 /// Returns the key of the app passwords of the user with this unique id.
 pub fn app_passwords(account: AccountId, user_id: &str) -> RowKey {
     SystemRow::AppPasswords.key_of(account, user_id)
+}
+
+/// Returns the key of the name of the user with this unique id. Only users that were renamed have this row.
+pub fn renamed_user(account: AccountId, user_id: &str) -> RowKey {
+    SystemRow::RenamedUser.key_of(account, user_id)
+}
+
+/// Returns the key of the notices of the user with this unique id.
+pub fn notices(account: AccountId, user_id: &str) -> RowKey {
+    SystemRow::Notices.key_of(account, user_id)
 }
 
 /// Returns the key of the names of the shares in the drive of the user with this unique id.

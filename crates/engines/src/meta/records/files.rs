@@ -65,7 +65,7 @@ pub struct FileShare {
     /// Key of a file, or prefix of a folder: empty or with a slash at its end.
     pub key: String,
     pub may_change: bool,
-    /// Name and unique id of the user who shares. `None` for the members of a team folder.
+    /// Name and unique id of the user who shares. `None` in a team folder.
     pub owner: Option<(String, String)>,
     /// Name that the recipient had when the share was written.
     pub recipient: String,
@@ -74,13 +74,15 @@ pub struct FileShare {
     pub may_publish: Option<bool>,
     /// The access keys with which the owner has made the share. It ends with them.
     pub lineage: Lineage,
+    /// Time of its notice for the recipient. Zero if it needs none.
+    pub announced: Timestamp,
 }
 
 impl Record for FileShare {
-    const FORMAT: u8 = 2;
+    const FORMAT: u8 = 3;
 
     fn added_since(format: u8) -> usize {
-        if format < 2 { 3 } else { 0 }
+        3 * usize::from(format < 2) + usize::from(format < 3)
     }
 }
 
@@ -93,6 +95,11 @@ impl FileShare {
     /// Returns whether this makes its recipient the owner of a home that was handed over. No user can share a whole home.
     pub const fn is_ownership(&self) -> bool {
         self.owner.is_some() && self.key.is_empty()
+    }
+
+    /// Returns whether this makes its recipient a member of a whole team folder.
+    pub const fn is_membership(&self) -> bool {
+        self.owner.is_none() && self.key.is_empty()
     }
 
     /// Returns whether the recipient may pass the share on with a link.

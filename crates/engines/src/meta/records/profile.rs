@@ -60,6 +60,27 @@ pub struct MailOwner(pub String);
 
 impl Record for MailOwner {}
 
+/// The present name of a user that was renamed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RenamedUser(pub String);
+
+impl Record for RenamedUser {}
+
+/// What a person was told about shares and uploads.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NoticeState {
+    /// Time of the newest notice that the person has marked as read, and the time at which the person did so.
+    pub read_until: Timestamp,
+    pub read_at: Timestamp,
+    /// Ids of the links with unread uploads, each with the time of one, newest first.
+    pub uploads: Vec<(String, Timestamp)>,
+    /// Times of the last mail of each kind.
+    pub share_mailed: Timestamp,
+    pub upload_mailed: Timestamp,
+}
+
+impl Record for NoticeState {}
+
 /// The latest sessions of a user. The time of its sign-in names a session.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionList {

@@ -10,6 +10,7 @@ use crate::meta::records::KeyHolder;
 use crate::meta::records::ObjectBody;
 use crate::meta::records::TargetKind;
 use crate::s3::date;
+use crate::store::authors::client_metadata;
 
 /// Metadata of copies at servers with version ids of their own: the id of the original. It shows whether an attempt without an
 /// answer has succeeded.
@@ -80,8 +81,8 @@ pub(super) fn content_headers(body: &ObjectBody, kind: TargetKind) -> HeaderList
     ];
     let named =
         named.into_iter().filter_map(|(name, value)| Some((name.to_owned(), latin1(value.as_ref()?))));
-    let metadata =
-        body.user_metadata.iter().map(|(name, value)| (format!("x-amz-meta-{name}"), latin1(value)));
+    let metadata = client_metadata(&body.user_metadata)
+        .map(|(name, value)| (format!("x-amz-meta-{name}"), latin1(value)));
     // An object that was restored from such a target has the id of its former original.
     named.chain(metadata).filter(|(name, _)| kind != TargetKind::Other || name != ORIGINAL_VERSION).collect()
 }

@@ -13,8 +13,8 @@
 //! `api`, `console` and `server` call this module.
 
 mod absence;
+pub(super) mod claim_index;
 pub mod directory;
-mod login_name;
 mod lost_groups;
 pub mod mapping;
 pub mod openid;

@@ -19,7 +19,7 @@ use crate::store::records::Tags;
 const CLAIM: &str = "groups";
 
 /// The same as a condition key.
-const CLAIM_KEY: &str = "jwt:groups";
+pub(super) const CLAIM_KEY: &str = "jwt:groups";
 
 /// Claim with the `iat` of the last token that has changed the memberships.
 const CHANGED_KEY: &str = "holdall:GroupsChanged";
@@ -31,9 +31,14 @@ fn key(client_id: &str, name: &str) -> String {
 
 /// Returns the key of the group with this path, if it stands for one of a provider.
 pub(super) fn key_in(path: &str) -> Option<String> {
+    names_in(path).map(|(client_id, name)| key(&client_id, &name))
+}
+
+/// Returns the client id and the name of the group in such a path.
+pub(super) fn names_in(path: &str) -> Option<(String, String)> {
     let (client_id, name) = path.strip_prefix("/openid/")?.strip_suffix('/')?.split_once('/')?;
     let [client_id, name] = [client_id, name].map(|text| percent_decode_str(text).decode_utf8().ok());
-    Some(key(&client_id?, &name?))
+    Some((client_id?.into_owned(), name?.into_owned()))
 }
 
 /// Returns the claims that keep the Deny statements of a person's earlier groups in force. A token without the claim does not show that

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::claim_index;
 use super::directory::has_new_password;
 use crate::auth::SessionSource;
 use crate::auth::SessionToken;
@@ -341,6 +342,7 @@ async fn write(
     transaction.authorize_entity(user)?;
     transaction.put(user);
     transaction.put_row(person.key(), row);
+    claim_index::follow(transaction, before, row);
     if row.is_gone {
         for id in access_key::ids(transaction, &user.name).await? {
             transaction.end_sessions_of_key(&id).await?;

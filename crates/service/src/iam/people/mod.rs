@@ -1,11 +1,14 @@
-//! Accounts for the public: profiles, e-mail addresses, the second factor, resets of passwords, app passwords, and lists of sessions.
+//! Accounts for the public: profiles, e-mail addresses, the second factor, resets of passwords, app passwords, lists of sessions,
+//! colleagues and notices.
 //!
 //! Invariants:
 //! - Whatever could take an account over (its address, its second factor) changes only with its password or by an administrator.
 //! - The tokens in links are sealed and not stored. A token names the state that its use changes, so it works once.
 
 pub mod app_passwords;
+pub mod colleagues;
 pub mod email;
+pub mod notices;
 pub mod profile;
 pub mod reset;
 pub mod search;

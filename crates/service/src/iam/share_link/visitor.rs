@@ -22,13 +22,14 @@ use crate::policy::PrincipalPolicies;
 use crate::s3::error_code::ErrorCode;
 use crate::store::Expect;
 use crate::store::Transaction;
+use crate::store::authors::LINK_CLAIM;
 use crate::store::identity_keys;
 use crate::store::records::ShareLink;
 use crate::store::records::ShareLinkOwner;
 use crate::store::records::ShareLinkUse;
 
 /// Condition key with the id of the link. Only visitors have it, so a policy can deny them access.
-pub const VISITOR_KEY: &str = "holdall:ShareLink";
+pub const VISITOR_KEY: &str = LINK_CLAIM;
 
 /// Claim of the credentials for one download from a link with a limit.
 const COUNTED_KEY: &str = "holdall:CountedDownload";

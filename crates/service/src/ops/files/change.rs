@@ -32,7 +32,6 @@ use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::store::Object;
 use crate::store::file_keys;
-use crate::store::file_tasks::TaskSender;
 use crate::store::records::BucketObjectLock;
 use crate::store::records::FileTask;
 use crate::store::records::FileTaskItem;
@@ -462,11 +461,7 @@ impl FileLayer<'_> {
         let unchanged = self.sign_task(&mut task).await?;
         task.advanced = self.store().now();
         tasks.add(row.clone(), &task).await?;
-        let sender = TaskSender {
-            identity: self.context.identity.clone(),
-            address: self.context.source_ip,
-            request: self.context.request_id,
-        };
+        let sender = self.sender();
         let end = task.advanced.plus(time);
         while !task.has_ended() && self.store().now() < end {
             let step = async {

@@ -8,12 +8,16 @@ use serde::Serialize;
 
 use super::FileAccess;
 use super::FileLayer;
+use super::authors::AuthorNames;
+use super::authors::ShownAuthor;
 use super::check_folder;
 use super::names;
 use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::s3::date::iso;
 use crate::s3::operation::Operation;
+use crate::store::authors::Author;
+use crate::store::authors::AuthorRole;
 use crate::store::file_tasks::FILE_DATE;
 use crate::store::records;
 
@@ -41,6 +45,8 @@ pub struct FileEntry {
     etag: Option<String>,
     /// `true` if the entry has a link or a share.
     shared: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    author: Option<ShownAuthor>,
 }
 
 /// The properties of a file that lists show.
@@ -81,7 +87,12 @@ impl FileEntry {
             uploaded: facts.map(|facts| iso(facts.uploaded)),
             etag: facts.map(|facts| facts.etag.to_string()),
             shared,
+            author: None,
         }
+    }
+
+    pub(super) fn with_author(self, author: Option<ShownAuthor>) -> Self {
+        Self { author, ..self }
     }
 }
 
@@ -130,7 +141,7 @@ pub struct FolderPage {
 struct FirstEntries<'a> {
     query: &'a FolderQuery,
     limit: usize,
-    entries: Vec<(FolderPosition, Option<FileFacts>)>,
+    entries: Vec<(FolderPosition, Option<FileFacts>, Option<Author>)>,
 }
 
 impl FolderQuery {
@@ -142,7 +153,8 @@ impl FolderQuery {
 }
 
 impl FirstEntries<'_> {
-    fn add(&mut self, key: &str, facts: Option<FileFacts>) {
+    fn add(&mut self, key: &str, file: Option<&records::Object>) {
+        let facts = file.map(FileFacts::of);
         let number = facts.map_or(0, |facts| match self.query.sort {
             FolderOrder::Name => 0,
             FolderOrder::Date => facts.date.as_millis(),
@@ -150,7 +162,7 @@ impl FirstEntries<'_> {
         });
         let position = FolderPosition(number, names::natural(names::split(key).1), key.to_owned());
         if self.query.after.as_ref().is_none_or(|after| self.query.compare(&position, after).is_gt()) {
-            self.entries.push((position, facts));
+            self.entries.push((position, facts, file.and_then(|file| AuthorRole::Writer.read(file))));
         }
         if self.entries.len() > self.limit + PAGE_MAX {
             self.cut();
@@ -190,7 +202,7 @@ impl FileLayer<'_> {
                         (subfolder, page.total) = (inner.to_owned(), page.total + 1);
                     }
                     None => {
-                        first.add(&key, Some(FileFacts::of(&object.record)));
+                        first.add(&key, Some(&object.record));
                         (page.total, page.bytes) = (page.total + 1, page.bytes + object.record.head.size);
                     }
                 }
@@ -204,13 +216,17 @@ impl FileLayer<'_> {
         first.cut();
         if first.entries.len() > first.limit {
             first.entries.pop();
-            page.next = first.entries.last().map(|(position, _)| position.clone());
+            page.next = first.entries.last().map(|(position, ..)| position.clone());
         }
         let shared: HashSet<String> =
             self.store().sharing().keys(bucket.id(), folder).await?.into_iter().collect();
-        for (FolderPosition(_, _, key), facts) in first.entries {
+        let mut authors = AuthorNames::default();
+        for (FolderPosition(_, _, key), facts, author) in first.entries {
             let is_shared = shared.contains(&key);
-            page.entries.push(FileEntry::new(&query.bucket, key, facts, is_shared));
+            page.entries.push(
+                FileEntry::new(&query.bucket, key, facts, is_shared)
+                    .with_author(authors.of(self, author).await?),
+            );
         }
         let file = format!("{folder}_");
         page.may_change = super::object_key(&file).is_ok()

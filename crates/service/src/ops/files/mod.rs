@@ -5,13 +5,16 @@
 //! - A change of many files is checked completely before the first file changes, and is finished after a crash.
 //! - Folders are never merged, and a file is only replaced if the caller has named it.
 
+mod authors;
 pub mod change;
+mod details;
 pub mod drive;
 mod earlier_version;
 mod links;
 pub mod list;
 pub mod names;
 mod net_disk;
+mod notices;
 pub(crate) mod places;
 mod restore_guard;
 pub mod search;
@@ -53,6 +56,7 @@ use crate::store::ObjectReader;
 use crate::store::Store;
 use crate::store::budget::BudgetLimits;
 use crate::store::budget::BudgetUnits;
+use crate::store::file_tasks::TaskSender;
 use crate::store::records;
 use crate::store::records::BucketFiles;
 
@@ -181,6 +185,15 @@ impl OpenBucket {
 impl FileLayer<'_> {
     fn store(&self) -> &Store {
         &self.service.store
+    }
+
+    /// Returns the caller as events and authors name it.
+    fn sender(&self) -> TaskSender {
+        TaskSender {
+            identity: self.context.identity.clone(),
+            address: self.context.source_ip,
+            request: self.context.request_id,
+        }
     }
 
     /// Reads a bucket, or returns `None` if it does not exist. This needs no permission.

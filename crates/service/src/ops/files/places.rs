@@ -43,7 +43,10 @@ struct ReceivedShare {
     bucket: String,
     key: String,
     access: ShareAccess,
+    /// Name of the user who shares, or of the team folder.
     owner: String,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    of_team: bool,
     /// Display name of the owner.
     owner_name: Option<String>,
     /// The group through which the caller has the share.
@@ -142,9 +145,24 @@ impl FileLayer<'_> {
                     access,
                     owner_name: iam.profile(self.caller.account, &owner).await?.display_name,
                     owner,
+                    of_team: false,
                     group,
                 }),
-                None => places.teams.push(self.space(&bucket, access).await?),
+                None if share.key.is_empty() => places.teams.push(self.space(&bucket, access).await?),
+                None => {
+                    let (owner, bucket, key) =
+                        (bucket.files.team.unwrap_or_default(), share.bucket, share.key);
+                    places.shared.push(ReceivedShare {
+                        id,
+                        bucket,
+                        key,
+                        access,
+                        owner,
+                        of_team: true,
+                        owner_name: None,
+                        group,
+                    });
+                }
             }
         }
         let policies = &self.context.permissions.identity_policies;

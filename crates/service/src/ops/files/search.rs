@@ -6,6 +6,7 @@ use serde::Serialize;
 use super::FileAccess;
 use super::FileLayer;
 use super::OpenBucket;
+use super::authors::AuthorNames;
 use super::check_folder;
 use super::invalid;
 use super::list::FileEntry;
@@ -15,6 +16,8 @@ use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::s3::date::parse_iso;
 use crate::s3::operation::Operation;
+use crate::store::authors::Author;
+use crate::store::authors::AuthorRole;
 use crate::store::records;
 use crate::store::sharing::is_folder;
 
@@ -61,6 +64,9 @@ pub struct SearchResults {
     complete: bool,
 }
 
+/// A result with its time for the order, its bucket and its key. Folders come first.
+type FoundEntry = (u64, String, String, Option<FileFacts>, Option<Author>);
+
 /// A running search.
 struct Search {
     words: Vec<String>,
@@ -70,8 +76,7 @@ struct Search {
     finds_folders: bool,
     rows: usize,
     total: u64,
-    /// Results with their time for the order, their bucket and their key. Folders come first.
-    found: Vec<(u64, String, String, Option<FileFacts>)>,
+    found: Vec<FoundEntry>,
     /// Results before this time cannot be among the newest.
     least: u64,
 }
@@ -130,16 +135,17 @@ impl Search {
                 self.add(
                     if self.is_recent { facts.uploaded } else { facts.date }.as_millis(),
                     (bucket, key),
-                    Some(facts),
+                    Some(object),
                 );
             }
         }
     }
 
-    fn add(&mut self, time: u64, (bucket, key): (&str, &str), facts: Option<FileFacts>) {
+    fn add(&mut self, time: u64, (bucket, key): (&str, &str), file: Option<&records::Object>) {
         self.total += 1;
         if time >= self.least {
-            self.found.push((time, bucket.to_owned(), key.to_owned(), facts));
+            let author = file.and_then(|file| AuthorRole::Writer.read(file));
+            self.found.push((time, bucket.to_owned(), key.to_owned(), file.map(FileFacts::of), author));
         }
         if self.found.len() >= RESULTS_MAX * 8 {
             self.cut();
@@ -170,15 +176,13 @@ impl FileLayer<'_> {
             }
         }
         search.cut();
-        let entries = search
-            .found
-            .into_iter()
-            .map(|(_, bucket, key, facts)| FileEntry::new(&bucket, key, facts, false));
-        Ok(SearchResults {
-            entries: entries.collect(),
-            total: search.total,
-            complete: has_all_places && search.rows < ROWS_MAX,
-        })
+        let (mut entries, mut authors) = (Vec::new(), AuthorNames::default());
+        for (_, bucket, key, facts, author) in search.found {
+            entries.push(
+                FileEntry::new(&bucket, key, facts, false).with_author(authors.of(self, author).await?),
+            );
+        }
+        Ok(SearchResults { entries, total: search.total, complete: has_all_places && search.rows < ROWS_MAX })
     }
 
     async fn search_place(&self, search: &mut Search, bucket: &OpenBucket, key: &str) -> Result<(), Error> {

@@ -1,4 +1,5 @@
-//! Decides who may share: people share what is in their home, and administrators choose the members of team folders.
+//! Decides who may share: people share what is in their home, and administrators choose the members of team folders and of
+//! their subfolders.
 
 use serde::Deserialize;
 use serde::Serialize;
@@ -9,12 +10,15 @@ use super::OpenBucket;
 use super::invalid;
 use crate::base::Lineage;
 use crate::base::Principal;
+use crate::iam::people::colleagues::recipient_in;
 use crate::iam::share_offer::public_id;
 use crate::ops::Error;
 use crate::policy::RequiredPermission;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
+use crate::store::identity_keys;
 use crate::store::records::FileShare;
+use crate::store::records::ShareLink;
 use crate::store::sharing::is_folder;
 
 /// Action that a policy can deny to people who must not share. It needs no Allow.
@@ -52,6 +56,9 @@ pub struct Recipient {
     #[serde(skip_deserializing)]
     id: String,
     name: String,
+    /// Unique id of a user. With it, `name` can be any name that the user has had, and never means a namesake.
+    #[serde(default)]
+    user_id: Option<String>,
     #[serde(skip_deserializing)]
     display_name: Option<String>,
     #[serde(default)]
@@ -74,7 +81,7 @@ pub struct Recipient {
 impl FileLayer<'_> {
     /// Checks that the caller decides about the shares of a file or folder. Returns the owner of new shares.
     async fn require_owner(&self, bucket: &OpenBucket, key: &str) -> Result<Option<(String, String)>, Error> {
-        if bucket.files.team.is_some() && key.is_empty() {
+        if bucket.files.team.is_some() && is_folder(key) {
             return self.require_team_manager(Some(&bucket.name)).map(|()| None);
         }
         // A share would not have the limits of credentials with a policy of their own.
@@ -122,19 +129,60 @@ impl FileLayer<'_> {
         Ok(recipients)
     }
 
+    /// Returns the shares and the number of links that lead to a file or folder. Its owner sees all of them. So do the members and
+    /// managers of a team folder. Other people see only their own shares.
+    pub(super) async fn access_to(
+        &self,
+        bucket: &OpenBucket,
+        key: &str,
+    ) -> Result<(Vec<Recipient>, Option<usize>), Error> {
+        if !bucket.files.is_net_disk || !self.context.permissions.sessions.is_empty() {
+            return Ok((Vec::new(), None));
+        }
+        let (iam, is_owner) = (self.service.iam(), self.is_home(bucket).await?);
+        let own = if is_owner { Vec::new() } else { iam.received_shares(self.caller).await? };
+        let is_member =
+            own.iter().any(|(_, share)| share.bucket == bucket.name.as_str() && share.is_membership());
+        let sees_all =
+            is_owner || is_member || bucket.files.team.is_some() && self.manages_team(&bucket.name);
+        let folders = key.match_indices('/').map(|(slash, _)| &key[..=slash]);
+        let (mut recipients, mut links) = (Vec::new(), 0);
+        for path in std::iter::once("").chain(folders).chain((!is_folder(key)).then_some(key)) {
+            for (id, share) in iam.shares_of(bucket.id(), path).await? {
+                if !share.is_ownership() && (sees_all || own.iter().any(|(own, _)| *own == id)) {
+                    recipients.push(self.recipient(id, share).await?);
+                }
+            }
+            if sees_all {
+                for id in self.store().sharing().get(bucket.id(), path).await?.links {
+                    let link =
+                        self.store().identities().get::<ShareLink>(&identity_keys::share_link(&id)).await?;
+                    links +=
+                        usize::from(link.is_some_and(|link| {
+                            link.record.expires.is_none_or(|end| end > self.store().now())
+                        }));
+                }
+            }
+        }
+        Ok((recipients, sees_all.then_some(links)))
+    }
+
     async fn recipient(&self, id: String, share: FileShare) -> Result<Recipient, Error> {
         // The id of a share begins with its account.
         let account =
             id.split('/').next().and_then(|account| account.parse().ok()).unwrap_or(self.caller.account);
         let iam = self.service.iam();
+        let pending = public_id(&id) != id;
         Ok(Recipient {
-            pending: public_id(&id) != id,
+            pending,
+            user_id: (!share.is_group).then(|| recipient_in(&public_id(&id)).to_owned()),
             id: public_id(&id),
+            // Anybody can send an offer to a stranger.
             display_name: iam
                 .profile(account, &share.recipient)
                 .await?
                 .display_name
-                .filter(|_| !share.is_group),
+                .filter(|_| !share.is_group && !pending),
             is_group: share.is_group,
             access: ShareAccess::of(&share),
             may_publish: Some(share.allows_links()),
@@ -146,7 +194,7 @@ impl FileLayer<'_> {
 
     /// Shares a file or folder, or changes the rights of its recipient. Returns the id of the share.
     pub async fn share(&self, bucket: &str, key: &str, recipient: Recipient) -> Result<String, Error> {
-        let (bucket, Recipient { name, is_group, access, may_publish, .. }) =
+        let (bucket, Recipient { name, user_id, is_group, access, may_publish, .. }) =
             (self.open(bucket).await?, recipient);
         let (owner, mut lineage) = (self.require_owner(&bucket, key).await?, Lineage::default());
         if owner.is_some() {
@@ -155,7 +203,6 @@ impl FileLayer<'_> {
             if is_group && !groups.iter().any(|group| group.name.eq_ignore_ascii_case(&name)) {
                 return Err(Error::with(ErrorCode::NoSuchEntity, "You are in no group with this name."));
             }
-            self.keep_folder(&bucket, key).await?;
             lineage = self.service.iam().share_lineage(self.context);
         } else if !self.is_named_team_manager(&bucket.name) {
             self.require_access(&bucket, key, access).await?;
@@ -163,6 +210,7 @@ impl FileLayer<'_> {
                 self.require_publisher(&bucket, key).await?;
             }
         }
+        self.keep_folder(&bucket, key).await?;
         let share = FileShare {
             bucket: bucket.name.to_string(),
             key: key.to_owned(),
@@ -172,8 +220,9 @@ impl FileLayer<'_> {
             is_group,
             may_publish,
             lineage,
+            announced: self.store().now(),
         };
-        let id = self.service.iam().put_share(self.caller.account, bucket.id(), share).await?;
+        let id = self.service.iam().put_share(self.caller, bucket.id(), share, user_id.as_deref()).await?;
         self.context.entry(SHARE, &format!("arn:aws:s3:::{}/{key} {id}", bucket.name)).changed();
         Ok(id)
     }

@@ -49,6 +49,10 @@ impl FileLayer<'_> {
         )
     }
 
+    pub(super) fn manages_team(&self, team: &BucketName) -> bool {
+        self.manages_teams() && self.require_not_denied(MANAGE_TEAMS, team).is_ok()
+    }
+
     /// Requires the permission for all team folders, and that no policy denies it for this one.
     pub(super) fn require_team_manager(&self, team: Option<&BucketName>) -> Result<(), Error> {
         let on_all = RequiredPermission::new(MANAGE_TEAMS, None, None);

@@ -9,6 +9,8 @@ use serde::Serialize;
 use super::FileAccess;
 use super::FileLayer;
 use super::OpenBucket;
+use super::authors::AuthorNames;
+use super::authors::ShownAuthor;
 use super::check_folder;
 use super::list::FileFacts;
 use super::object_key;
@@ -25,6 +27,7 @@ use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::s3::versioning::Versioning;
 use crate::store::UpdateError;
+use crate::store::authors::AuthorRole;
 use crate::store::records::BucketTrash;
 use crate::store::sharing::is_folder;
 use crate::store::trash::entries::TrashEntry;
@@ -86,6 +89,7 @@ pub struct EarlierVersion {
     size: u64,
     date: String,
     replaced: String,
+    author: Option<ShownAuthor>,
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
@@ -171,7 +175,9 @@ impl FileLayer<'_> {
             return self.is_home(bucket).await;
         }
         let shares = self.service.iam().received_shares(self.caller).await?;
-        Ok(shares.iter().any(|(_, share)| share.bucket == row.name && share.may_change))
+        Ok(shares
+            .iter()
+            .any(|(_, share)| share.bucket == row.name && share.is_membership() && share.may_change))
     }
 
     pub(super) async fn open_trash(&self, name: &str) -> Result<OpenBucket, Error> {
@@ -339,13 +345,17 @@ impl FileLayer<'_> {
 
     /// Returns the earlier versions of a file, newest first.
     pub async fn versions(&self, bucket: &str, key: &str) -> Result<Vec<EarlierVersion>, Error> {
-        let version = |TrashEntry { name, version }: TrashEntry| EarlierVersion {
-            id: name.id.to_string(),
-            size: version.record.head.size,
-            date: iso(FileFacts::of(&version.record).date),
-            replaced: iso(name.id.at),
-        };
-        Ok(self.history(&self.open_trash(bucket).await?, key).await?.1.into_iter().map(version).collect())
+        let (mut names, mut versions) = (AuthorNames::default(), Vec::new());
+        for TrashEntry { name, version } in self.history(&self.open_trash(bucket).await?, key).await?.1 {
+            versions.push(EarlierVersion {
+                id: name.id.to_string(),
+                size: version.record.head.size,
+                date: iso(FileFacts::of(&version.record).date),
+                replaced: iso(name.id.at),
+                author: names.of(self, AuthorRole::Writer.read(&version.record)).await?,
+            });
+        }
+        Ok(versions)
     }
 
     /// Returns the size of a file that the caller may replace, and one of its earlier versions.
@@ -368,7 +378,12 @@ impl FileLayer<'_> {
         self.require(&bucket, FileAccess::Place(key, &entry.version.record)).await?;
         self.check_quota(&bucket, 0, entry.version.record.head.size.saturating_sub(size)).await?;
         require_room_in_trash(self.store(), &bucket.row).await?;
-        match self.store().trash().put_back_as(&bucket.row, &object_key(key)?, &entry.version).await {
+        match self
+            .store()
+            .trash()
+            .put_back_as(&bucket.row, &object_key(key)?, &entry.version, &self.sender())
+            .await
+        {
             Ok(()) => Ok(()),
             Err(UpdateError::Store(error)) => Err(error.into()),
             Err(UpdateError::Refused(reason)) => Err(Error::with(

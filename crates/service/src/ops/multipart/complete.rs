@@ -116,6 +116,9 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
         CompleteOutcome::Already(done) => (done, true),
         CompleteOutcome::NoSuchUpload => return Err(Error::no_such_upload(&target.upload_id)),
     };
+    if !is_repeated {
+        call.announce_upload().await;
+    }
     // The object that another server copies has the ETag of its original.
     if is_repeated && call.original.is_none() {
         let ended = uploads.detailed_ended(bucket.record.id, &target.key, &id).await?;

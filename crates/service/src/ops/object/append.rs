@@ -94,6 +94,7 @@ pub async fn run(
     let append_at = (&input.key, offset);
     match call.store().objects().append_object(&bucket, append_at, new, staged, check_current).await? {
         AppendOutcome::Done(CommittedObject { etag, modified, size, checksum, version, encryption }) => {
+            call.announce_upload().await;
             let expiration = call.expiration(&bucket, &input.key, (size, modified), &tags)?;
             let encryption = EncryptionInfo::of(encryption.as_deref(), requested.customer_key());
             Ok(Output { etag, checksum, size, version, expiration, encryption })

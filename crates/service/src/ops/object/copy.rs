@@ -38,6 +38,7 @@ use crate::store::NewObject;
 use crate::store::Object;
 use crate::store::OpenError;
 use crate::store::StageOptions;
+use crate::store::authors::client_metadata;
 use crate::store::records;
 use crate::store::records::BucketEncryption;
 
@@ -172,7 +173,7 @@ pub(super) fn attributes(input: &Input, source: &records::Object, mut new: NewOb
         // The website redirect is never copied. The request can set a new one.
         let website_redirect = new.headers.website_redirect.take();
         new.headers = records::ContentHeaders { website_redirect, ..source.body.headers.clone() };
-        new.user_metadata.clone_from(&source.body.user_metadata);
+        new.user_metadata = client_metadata(&source.body.user_metadata).cloned().collect();
     }
     if !input.replace_tags {
         new.tags.clone_from(&source.body.tags);

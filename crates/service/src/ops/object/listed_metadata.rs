@@ -6,6 +6,7 @@ use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
 use crate::s3::operation::Operation;
 use crate::s3::tagging::Tags;
+use crate::store::authors::client_metadata;
 use crate::store::records::ContentHeaders;
 use crate::store::records::KeyHolder;
 use crate::store::records::ObjectHead;
@@ -87,7 +88,8 @@ pub(super) async fn load<'a>(
                 let is_sealed = body.encryption.is_some_and(|one| matches!(one.holder, KeyHolder::Customer));
                 let has_metadata = parts.metadata && !is_sealed;
                 if has_metadata && call.has_permission(Operation::GetObject, &name).await? {
-                    metadata.metadata = Some((body.headers, body.user_metadata));
+                    metadata.metadata =
+                        Some((body.headers, client_metadata(&body.user_metadata).cloned().collect()));
                 }
                 let has_tags = parts.metadata && !body.tags.is_empty();
                 if has_tags && call.has_permission(Operation::GetObjectTagging, &name).await? {

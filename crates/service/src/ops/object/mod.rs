@@ -58,6 +58,7 @@ use crate::s3::versioning::Versioning;
 use crate::store::Bucket;
 use crate::store::NewObject;
 use crate::store::Object;
+use crate::store::authors::client_metadata;
 use crate::store::receipts::is_cold;
 use crate::store::records;
 use crate::store::records::BlobOwner;
@@ -188,7 +189,7 @@ impl ObjectInfo {
     fn of(bucket: &Bucket, object: &records::Object) -> Result<Self, Error> {
         let (head, body) = (&object.head, &object.body);
         Ok(Self {
-            user_metadata: body.user_metadata.clone(),
+            user_metadata: client_metadata(&body.user_metadata).cloned().collect(),
             storage_class: (!head.storage_class.is_empty()).then(|| head.storage_class.clone()),
             checksum: body.checksum.clone(),
             parts_count: body.layout.parts_count(),

@@ -75,6 +75,7 @@ pub async fn run(
     };
     let committed =
         call.store().objects().put_object(&bucket, &input.key, new, staged, check_current).await?;
+    call.announce_upload().await;
     let CommittedObject { etag, modified, size, checksum, version, encryption } = committed;
     let encryption = EncryptionInfo::of(encryption.as_deref(), requested.customer_key());
     let expiration = call.expiration(&bucket, &input.key, (size, modified), &tags)?;

@@ -11,6 +11,7 @@ use crate::s3::object_lock::Retention;
 use crate::s3::object_lock::RetentionMode;
 use crate::s3::versioning::Versioning;
 use crate::store::Object;
+use crate::store::authors::client_metadata;
 use crate::store::trash::entries::TrashEntry;
 use crate::store::trash::entries::with_metadata;
 use crate::store::trash::undo::PastVersion;
@@ -134,8 +135,8 @@ fn has_same_content(one: &records::Object, other: &records::Object) -> bool {
     let head = |object: &records::Object| (object.head.etag, object.head.size, object.head.is_delete_marker);
     let (a, b) = (&one.body, &other.body);
     head(one) == head(other)
-        && (&a.headers, &a.user_metadata, &a.checksum, &a.encryption)
-            == (&b.headers, &b.user_metadata, &b.checksum, &b.encryption)
+        && client_metadata(&a.user_metadata).eq(client_metadata(&b.user_metadata))
+        && (&a.headers, &a.checksum, &a.encryption) == (&b.headers, &b.checksum, &b.encryption)
 }
 
 fn has_same_access(one: &records::Object, other: &records::Object) -> bool {

@@ -5,7 +5,7 @@
 //! | counters, charges, references to blobs, tasks of the archive, recoding | yes | yes | yes | yes |
 //! | trash | yes | yes | provisional | |
 //! | events | yes | yes | | yes |
-//! | replication, lifecycle tasks, folder marks, links, late writes, audit | yes | yes | | |
+//! | replication, lifecycle tasks, folder marks, links, late writes, audit, authors | yes | yes | | |
 //! | quota, budgets of the trash, rules of a tree, reserve of disk space | yes | | reserve | |
 
 use std::time::Duration;
@@ -28,6 +28,8 @@ use crate::store::Error;
 use crate::store::Object;
 use crate::store::Store;
 use crate::store::audit::AuditedRemoval;
+use crate::store::authors::Author;
+use crate::store::authors::AuthorRole;
 use crate::store::blobs::recode::enqueue_recodes;
 use crate::store::folder_marks;
 use crate::store::jobs::events::ObjectChange;
@@ -217,6 +219,11 @@ impl<'a> KeyChange<'a> {
             && folder_marks::has_marks(self.key.bucket())
     }
 
+    /// Returns the author that a home or team folder records for the change.
+    pub(super) fn author(&self) -> Option<Author> {
+        self.cause.origin().filter(|_| folder_marks::has_marks(self.key.bucket())).and_then(Author::of)
+    }
+
     /// Returns the kind of entry that the trash gets for a removed version.
     fn entry_for(&self, removal: Removal) -> Option<TrashKind> {
         match removal {
@@ -302,8 +309,12 @@ impl<'a> KeyChange<'a> {
     ) -> Result<(), Error> {
         let (objects, key, (trash, least)) = (self.store.objects(), self.key, self.trash_for(version));
         if let Some(entry) = kind.zip(trash.keep_of(key.bucket())?.max(least)) {
+            // In all other cases, the next version or the entry of the new key names the author.
+            let needs_actor = entry.0 == TrashKind::Deleted || matches!(self.cause, Cause::Restore(_));
+            let actor = self.author().filter(|_| needs_actor);
             // Its future would enlarge that of every request.
-            return Box::pin(trash.with_flags(flags).keep_version(self.rows(), key, version, entry)).await;
+            return Box::pin(trash.with_flags(flags).keep_version(self.rows(), key, version, entry, actor))
+                .await;
         }
         let has_files =
             objects.release_content(self.rows(), || key.owner(version.head.version), version).await?;
@@ -403,16 +414,25 @@ impl<'a> KeyChange<'a> {
         }
     }
 
+    /// Adds the entry that shows when, and by whom, a version with an earlier date was added.
+    fn note_past(&mut self, provenance: Provenance<'_>, id: VersionId) -> Result<(), Error> {
+        let (trash, key) = (self.store.trash(), self.key);
+        let actor = if provenance == Provenance::Dated { None } else { self.author() };
+        match provenance {
+            Provenance::Dated => Ok(()),
+            Provenance::Earlier => trash.note_arrival(self.rows(), key, id, actor.as_ref()),
+            Provenance::Renamed(from) => trash.note_rename(self.rows(), key, from, actor.as_ref()),
+        }
+    }
+
     async fn add_version(&mut self, new: AddedVersion<'_>) -> Result<(), Error> {
         self.note_provenance(&new);
         let (store, key, AddedVersion { row, version, provenance }) = (self.store, self.key, new);
         let (id, size) = (version.object.head.version, version.object.head.size);
         self.rows().count(key.bucket, UsageDelta::new(1, size as i64));
-        match provenance {
-            Provenance::Dated => {}
-            Provenance::Earlier => store.trash().note_arrival(self.rows(), key, id)?,
-            Provenance::Renamed(from) => store.trash().note_rename(self.rows(), key, from)?,
-        }
+        self.note_past(provenance, id)?;
+        // A restored version comes with the record of its entry.
+        AuthorRole::Actor.write(&mut version.object, None);
         let compresses = !version.inline.is_empty() && store.compresses(key.bucket())?;
         version.write_content(self.rows(), || key.owner(id), compresses);
         store.outbox().schedule_move(self.rows(), key, &version.object);

@@ -33,6 +33,7 @@ use crate::store::ChangeOrigin;
 use crate::store::Error;
 use crate::store::Object;
 use crate::store::UpdateError;
+use crate::store::authors::AuthorRole;
 use crate::store::objects::object::PendingObject;
 
 /// A write gets no earlier date than its predecessor, unless that is further ahead than this. Such a date is from a wrong clock,
@@ -56,6 +57,10 @@ impl KeyChange<'_> {
         let latest = self.latest().await?;
         let current = latest.as_ref().map(|latest| &latest.record.head).filter(|head| !head.is_delete_marker);
         check(current).map_err(UpdateError::Refused)?;
+        // A version that keeps its date keeps its author.
+        if provenance == Provenance::Dated {
+            AuthorRole::Writer.write(&mut version.object, self.author().as_ref());
+        }
         if let Some(original) = self.cause.origin().and_then(ChangeOrigin::original) {
             original.stamp(&mut version.object, self.key.versioning, self.store.clock.now())?;
             return Ok(Box::pin(self.insert(latest, version, Provenance::Earlier)).await?);
@@ -93,6 +98,7 @@ impl KeyChange<'_> {
                     let local = ObjectReplication { is_local: true, ..ObjectReplication::default() };
                     marker.object.body.replication = Some(Box::new(local));
                 }
+                AuthorRole::Writer.write(&mut marker.object, self.author().as_ref());
                 self.stamp(&mut marker.object.head, latest.as_ref());
                 self.add_latest(latest, &mut marker, Provenance::Dated, heir).await?;
                 Ok(Some(marker.object.head.version))

@@ -18,6 +18,7 @@ use crate::s3::event_match::RuleMatch;
 use crate::store::ChangeOrigin;
 use crate::store::Error;
 use crate::store::Outbox;
+use crate::store::authors::client_metadata;
 use crate::store::listens_until;
 
 /// Data of an event that all its targets get.
@@ -76,7 +77,9 @@ impl Outbox<'_> {
                 rule: found.rule.id.clone(),
                 receiver: found.rule.target().into_owned(),
                 content_type: content.and_then(|object| object.body.headers.content_type.clone()),
-                user_metadata: content.map(|object| object.body.user_metadata.clone()).unwrap_or_default(),
+                user_metadata: content
+                    .map(|object| client_metadata(&object.body.user_metadata).cloned().collect())
+                    .unwrap_or_default(),
                 copy: None,
             },
             details: Some(details(source, found)),

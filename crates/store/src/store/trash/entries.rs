@@ -19,6 +19,8 @@ use crate::meta::records;
 use crate::meta::records::TrashExpiry;
 use crate::store::Error;
 use crate::store::Object;
+use crate::store::authors::Author;
+use crate::store::authors::AuthorRole;
 use crate::store::charges::version_bytes;
 use crate::store::folder_marks::has_marks;
 use crate::store::objects::versioned_key::VersionedKey;
@@ -63,8 +65,10 @@ impl Trash<'_> {
         versioned_key: &VersionedKey<'_>,
         object: &records::Object,
         (kind, keep): (TrashKind, Duration),
+        actor: Option<Author>,
     ) -> Result<(), Error> {
-        let entry = self.add(transaction, versioned_key, (kind, keep), object);
+        let signed = actor.map(|actor| with_actor(object.clone(), Some(&actor)));
+        let entry = self.add(transaction, versioned_key, (kind, keep), signed.as_ref().unwrap_or(object));
         for blob in self.store.objects().referenced_blobs(object).await? {
             transaction.delete(keys::blobref(blob, &versioned_key.owner(object.head.version)));
             transaction.put_empty(keys::blobref(blob, &entry));
@@ -96,9 +100,15 @@ impl Trash<'_> {
         transaction: &mut Transaction,
         versioned_key: &VersionedKey<'_>,
         version: VersionId,
+        actor: Option<&Author>,
     ) -> Result<(), Error> {
         if let Some(keep) = self.keep_of(versioned_key.bucket())? {
-            self.add(transaction, versioned_key, (TrashKind::Added, keep), &self.without_content(version));
+            self.add(
+                transaction,
+                versioned_key,
+                (TrashKind::Added, keep),
+                &with_actor(self.without_content(version), actor),
+            );
         }
         Ok(())
     }
@@ -109,11 +119,12 @@ impl Trash<'_> {
         transaction: &mut Transaction,
         to: &VersionedKey<'_>,
         from: &str,
+        actor: Option<&Author>,
     ) -> Result<(), Error> {
         if let Some(keep) = self.keep_of(to.bucket())? {
             let mut entry = self.without_content(VersionId::NULL);
             entry.body.user_metadata.push((RENAMED_FROM.to_owned(), from.to_owned()));
-            self.add(transaction, to, (TrashKind::Added, keep), &entry);
+            self.add(transaction, to, (TrashKind::Added, keep), &with_actor(entry, actor));
         }
         Ok(())
     }
@@ -298,6 +309,12 @@ pub(crate) fn write_rows(
     transaction.put(name.by_time(), expiry);
     transaction.count_trash(name.bucket, UsageDelta::new(1, counted_bytes(name.id, object) as i64));
     entry
+}
+
+/// Returns the record of an entry with the author of its change.
+fn with_actor(mut object: records::Object, actor: Option<&Author>) -> records::Object {
+    AuthorRole::Actor.write(&mut object, actor);
+    object
 }
 
 /// Returns a version with the metadata of another one that clients can change: tags, ACL and locks.

@@ -71,16 +71,22 @@ impl Trash<'_> {
         // Windows creates a file empty before it writes the content.
         let is_placeholder =
             |entry: &TrashEntry| entry.version.record.head.size == 0 && is_temporary(&entry.name.key);
-        let (mut entries, mut next) = (Vec::new(), VecDeque::from([(key.to_owned(), FileAt::Now)]));
-        for _ in 0..=RENAMES_MAX {
-            let Some(place) = next.pop_front() else { break };
-            entries.extend(self.trace(bucket, place, &mut next).await?);
-        }
+        let entries = self.entries_of_file(bucket, key).await?;
         let mut versions =
             Vec::from_iter(entries.into_iter().filter(|entry| entry.is_removal() && !is_placeholder(entry)));
         versions.sort_by_key(|entry| std::cmp::Reverse(entry.name.id));
         versions.truncate(VERSIONS_MAX);
         Ok(versions)
+    }
+
+    /// Returns the entries that the file with a key has got, also at its earlier keys.
+    pub(super) async fn entries_of_file(self, bucket: BucketId, key: &str) -> Result<Vec<TrashEntry>, Error> {
+        let (mut entries, mut next) = (Vec::new(), VecDeque::from([(key.to_owned(), FileAt::Now)]));
+        for _ in 0..=RENAMES_MAX {
+            let Some(place) = next.pop_front() else { break };
+            entries.extend(self.trace(bucket, place, &mut next).await?);
+        }
+        Ok(entries)
     }
 
     /// Returns the entries that a file has got at one key, and adds the places of its earlier entries to `next`. A file that was

@@ -6,6 +6,7 @@
 //!
 //! In a home or team folder, the log is also the history of the files: `pages` reads it, `key_history` finds them in it, `history` shows them to
 //! people, `saves` keeps a file whole through a save, and `budgets` and `thinning` bound the size. `versioned` adds the versions of a bucket that has them.
+//! `activity` tells who has made the changes.
 //!
 //! Invariants:
 //! - An entry owns the content of its version. Only rows and references move; no bytes are copied.
@@ -14,6 +15,7 @@
 //! - An entry expires no earlier than the setting said when it was written. Only a size limit or an emptying is faster.
 //! - A locked version that a failback has removed stays behind the horizon until its lock ends.
 
+pub mod activity;
 pub mod buckets;
 pub(in crate::store) mod budgets;
 mod emptying;

@@ -1,13 +1,8 @@
 //! Undoes one change of a key, with a version from the trash or an older one. Restores and the tasks of the file layer use it.
 
-use std::sync::Arc;
-
 use super::Trash;
 use super::entries::TrashEntry;
 use crate::base::BucketId;
-use crate::base::Caller;
-use crate::base::Identity;
-use crate::base::RequestId;
 use crate::base::Timestamp;
 use crate::base::VersionId;
 use crate::meta::Expect;
@@ -29,6 +24,7 @@ use crate::store::change::Cause;
 use crate::store::change::KeyChange;
 use crate::store::change::Provenance;
 use crate::store::commit::StagedBlobs;
+use crate::store::file_tasks::TaskSender;
 use crate::store::objects::object::PendingObject;
 
 const WOULD_BE_LOST: &str =
@@ -103,8 +99,8 @@ impl RestoreAction {
         }
     }
 
-    /// Returns the request of the root user as which events and replication treat the action.
-    fn origin(&self) -> ChangeOrigin {
+    /// Returns the request as which events and replication treat the action.
+    fn origin(&self, sender: &TaskSender) -> ChangeOrigin {
         let operation = match self {
             Self::PutBack(past) | Self::Copy(past) if !past.record.head.is_delete_marker => {
                 Operation::CopyObject
@@ -114,15 +110,7 @@ impl RestoreAction {
             }
             Self::Update(_) => Operation::PutObjectTagging,
         };
-        let identity = Identity::Authenticated(Arc::new(Caller::main_root("")));
-        ChangeOrigin::Request {
-            operation,
-            identity,
-            address: None,
-            id: RequestId(0),
-            original: None,
-            user_agent: None,
-        }
+        sender.cause(operation)
     }
 }
 
@@ -133,13 +121,14 @@ impl Trash<'_> {
         bucket: &Bucket,
         key: &ObjectKey,
         entry: &Object,
+        sender: &TaskSender,
     ) -> Result<(), UpdateError<String>> {
         let past = PastVersion { record: entry.record.clone(), source: entry.clone() };
         let action = match bucket.record.versioning().map_err(Error::from)? {
             Versioning::Never => RestoreAction::PutBack(past),
             Versioning::Enabled | Versioning::Suspended => RestoreAction::Copy(past),
         };
-        match self.undo(bucket, key, &action, None).await? {
+        match self.undo_as(sender, (bucket, key), &action, None).await? {
             true => Ok(()),
             false => Err(UpdateError::Refused("the file has changed meanwhile".to_owned())),
         }
@@ -171,6 +160,16 @@ impl Trash<'_> {
         action: &RestoreAction,
         started: Option<Timestamp>,
     ) -> Result<bool, UpdateError<String>> {
+        self.undo_as(&TaskSender::root(), (bucket, key), action, started).await
+    }
+
+    async fn undo_as(
+        self,
+        sender: &TaskSender,
+        (bucket, key): (&Bucket, &ObjectKey),
+        action: &RestoreAction,
+        started: Option<Timestamp>,
+    ) -> Result<bool, UpdateError<String>> {
         action.check_archived(bucket.record.id).map_err(UpdateError::Refused)?;
         if self.has_lost_archived_files(action).await? {
             return Err(UpdateError::Refused(
@@ -185,7 +184,7 @@ impl Trash<'_> {
         let key = self.store.objects().versioned_key(bucket, key).await?;
         self.store
             .objects()
-            .change(key, Cause::Restore(&action.origin()), &mut StagedBlobs::default(), &mut (), plan)
+            .change(key, Cause::Restore(&action.origin(sender)), &mut StagedBlobs::default(), &mut (), plan)
             .await
     }
 

@@ -106,7 +106,7 @@ impl Trash<'_> {
         Ok(current.map(|current| as_entries((bucket, key), &current, older)).unwrap_or_default())
     }
 
-    async fn version_rows(
+    pub(super) async fn version_rows(
         self,
         prefix: RowKey,
         after: Option<RowKey>,

@@ -40,6 +40,9 @@ system_rows! {
     Sessions            "people/*/sessions/"       SessionList       Account      Callers Copied  Copied  Copied  Stays  No    [];
     AppPasswords        "people/*/app-passwords/"  AppPasswords      Account      Callers Copied  Copied  Copied  Stays  Setup ["identity:User"];
     PlaceNames          "people/*/place-names/"    PlaceNames        Account      Callers Copied  Copied  Copied  Stays  No    [];
+    RenamedUser         "people/*/renamed/"        RenamedUser       Account      Nothing Copied  Copied  Copied  Stays  No    [];
+    Notices             "people/*/notices/"        NoticeState       Account      Nothing Copied  Copied  Copied  Stays  No    [];
+    ClaimIndex          "external-index/"          Empty             Deployment   Nothing Copied  Copied  Copied  Stays  No    [];
     ExternalUser        "external/"                ExternalUser      Deployment   Callers Copied  Copied  Copied  Stays  Setup [];
     TrustedIds          "principals/*/"            PrincipalIds      Account      Nothing Copied  Copied  Copied  Stays  No    [];
     AwaitedId           "awaited/*/"               AwaitedId         Account      Nothing Copied  Copied  Copied  Stays  No    [];

@@ -21,6 +21,7 @@ use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::s3::xml::namespaced;
 use crate::s3::xml::namespaced::XmlName;
+use crate::store::authors::client_metadata;
 use crate::store::file_tasks::FILE_DATE;
 
 /// Name of the user metadata. Its value is `namespace,name,content;` for each property.
@@ -81,8 +82,9 @@ fn apply(metadata: &mut Vec<(String, String)>, changes: &[PropertyChange]) -> Re
     metadata.extend(
         (!properties.is_empty()).then(|| (METADATA.to_owned(), properties.iter().map(encoded).collect())),
     );
-    let bytes =
-        metadata.iter().filter(|(name, _)| name != FILE_DATE).map(|(name, value)| name.len() + value.len());
+    let bytes = client_metadata(metadata)
+        .filter(|(name, _)| name != FILE_DATE)
+        .map(|(name, value)| name.len() + value.len());
     match bytes.sum::<usize>() > BYTES_MAX {
         true => Err(Error::with(
             ErrorCode::MetadataTooLarge,
