@@ -196,9 +196,49 @@ async function tested(visitor, server, receive) {
   await visitor.until(async () => assert.equal(await reasons(), ""));
 }
 
+/** @param {Visitor} visitor @param {Server} server @param {Receive} receive */
+async function announced(visitor, server, receive) {
+  await server.iam("CreateGroup", { GroupName: "choir" });
+  const [sender, pest, english, chinese] = await Promise.all(["ann", "pest", "bo", "mei"].map((name) => server.person(name, { groups: ["choir"] })));
+  const stranger = await server.person("stranger");
+  for (const [{ name, password, credentials }, language] of /** @type {const} */ ([[english, "en"], [chinese, "zh"]])) {
+    await server.api("PUT", "account/email", { email: `${name}@example.com`, password, language }, credentials);
+    const guest = await guestAt(visitor, (await receive(`${name}@example.com`, "confirm")).link);
+    await guest.click("Confirm");
+    await guest.sees("Your address is confirmed");
+    await server.api("PUT", "files/blocked", { name: pest.name }, credentials);
+    await server.api("PUT", "files/offers", { asks_first: true }, credentials);
+  }
+  /** @param {import("../server.mjs").Person} owner @param {string} key @param {string} name */
+  const share = async ({ home, credentials }, key, name) => {
+    await server.fill(home, { [key]: "x" });
+    await server.api("PUT", "files/shares", { bucket: home, key, name, is_group: name === "choir", access: "read" }, credentials);
+  };
+  await share(pest, "prize", "choir");
+  await share(stranger, "prize", english.name);
+  await share(sender, "prize", english.name);
+  await share(sender, "prize", "choir");
+  // Each mail that must not be sent would arrive in place of the next expected one.
+  for (const [{ name, home, credentials }, shared, sent] of /** @type {const} */ ([[english, /has shared files/, /A visitor has sent/], [chinese, /分享了文件/, /有访客/]])) {
+    const { text, link } = await receive(`${name}@example.com`, "");
+    assert.ok(shared.test(text) && text.includes(sender.name) && !text.includes("prize") && link.endsWith("#/notices"), text);
+    for (const key of ["second", "third"]) await share(sender, key, name);
+    for (const key of ["In/", "Other/"]) {
+      await server.fill(home, { [key]: "" });
+      const { token } = await server.api("POST", "share-links", { bucket: home, key, access: "upload" }, credentials);
+      const visit = await server.api("POST", "share-links-open", { token });
+      await server.call("PUT", home, `${key}a`, { body: "x", headers: { "if-none-match": "*" }, credentials: visit.credentials });
+      if (key === "In/") assert.match((await receive(`${name}@example.com`, "")).text, sent);
+    }
+    await server.api("PUT", "account/email", { email: "", password: PASSWORD }, credentials);
+    assert.match((await receive(`${name}@example.com`, "")).text, /replace or remove|更换或删除/);
+  }
+}
+
 /** A running console has its own settings. */
 export const checks = process.env.HOLDALL_CONSOLE ? [] : [
   ["a confirmed address gets a link for a new password, which works once", withMail(false, forgotten), { long: true, person: true }],
   ["a test mail shows a failing relay, and arrives after the correction", withMail(true, tested), { long: true, patience: 90 }],
+  ["many shares and uploads cause one mail each, and strangers and blocked senders none", withMail(false, announced), { long: true, person: true }],
   ["an address is added and removed, with STARTTLS and a password", withMail(true, changed), { long: true, person: true }],
 ];

@@ -47,6 +47,7 @@ const FILES: &[File] = files![
     "pages/files/members.js" "pages/files/object.js" "pages/files/operations.js" "pages/files/preview.js" "pages/files/restoration.js"
     "pages/files/rewind.js" "pages/files/rows.js" "pages/files/search-field.js" "pages/files/selection.js" "pages/files/tasks.js"
     "pages/files/text-file.js" "pages/files/thumbnail.js" "pages/files/versions.js" "pages/files/work.js"
+    "pages/files/author.js" "pages/files/details.js" "pages/files/picker.js" "pages/notices.js"
     "pages/preview/archive.js" "pages/preview/office.js" "pages/preview/source.js" "pages/preview/zip.js"
     "pages/preview/content.js" "pages/preview/csv.js" "pages/preview/encodings.js" "pages/preview/markdown-worker.js"
     "pages/preview/markdown.js" "pages/preview/pdf.js" "pages/preview/picture.js" "pages/preview/viewer.js"

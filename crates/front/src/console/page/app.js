@@ -3,7 +3,7 @@
  */
 import { html, render, useEffect, useLayoutEffect, useState } from './vendor/preact.js';
 import { call } from './client.js';
-import { currentLink, placeLinks, Tabs, UsedSpace } from './navigation.js';
+import { currentLink, getsNotices, placeLinks, Tabs, UsedSpace, useNotices } from './navigation.js';
 import { isAdministrator, loadPlaces, places, usePlaces } from './places.js';
 import { findSession, onSession, session, setSession } from './session.js';
 import { loadSettings, logo, settings } from './settings.js';
@@ -40,6 +40,7 @@ const PAGES = {
   search: { needsPlaces: true, load: () => import('./pages/search.js') },
   shares: { needsPlaces: true, load: () => import('./pages/shares.js') },
   deleted: { needsPlaces: true, load: () => import('./pages/deleted.js') },
+  notices: { needsPlaces: true, load: () => import('./pages/notices.js') },
   people: { section: 'people', order: 10, title: 'people.users', icon: 'user', texts: ['people'], load: () => import('./people/users.js') },
   groups: { section: 'people', order: 20, title: 'people.groups', icon: 'people', texts: ['people'], load: () => import('./people/groups.js') },
   policies: { section: 'people', order: 30, title: 'people.policies', icon: 'lock', texts: ['people'], load: () => import('./people/policies.js') },
@@ -132,13 +133,18 @@ const Brand = () => html`<img src=${logo()} alt="" width="28" height="28" /><spa
 /** On a phone, the navigation is a popover that the button in the bar opens. @param {{ current: string }} properties */
 function Navigation({ current }) {
   const { home } = places();
+  const unread = useNotices(current).data?.length || null;
   const close = () => document.querySelector('.side:popover-open') && /** @type {HTMLElement} */ (document.querySelector('.side')).hidePopover();
   return html`<header class="bar">
-      <button class="plain" popovertarget="navigation" aria-label=${t('common.navigation')}><${Icon} name="menu" /></button>
+      <button class="plain" popovertarget="navigation" data-unread=${unread} aria-label=${t('common.navigation')}><${Icon} name="menu" /></button>
       <a class="brand" href="#/"><${Brand} /></a>
     </header>
     <nav class="side" id="navigation" popover aria-label=${t('common.navigation')}>
-      <a class="brand" href="#/" onClick=${close}><${Brand} /></a>
+      <div class="top">
+        <a class="brand" href="#/" onClick=${close}><${Brand} /></a>
+        ${getsNotices() && html`<a class="button" href="#/notices" data-unread=${unread} title=${t('notices.title')} aria-label=${t('notices.unread', { number: unread })}
+          aria-current=${current === 'notices' ? 'page' : null} onClick=${close}><${Icon} name="bell" /></a>`}
+      </div>
       <div class="pages">
         ${Object.entries(SECTIONS).map(([section, { title, isVisible }]) => {
           const links = isVisible() ? linksOf(section) : [];

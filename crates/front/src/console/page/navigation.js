@@ -1,10 +1,12 @@
 /** Entries of the navigation that depend on the places of the person. */
-import { html } from './vendor/preact.js';
+import { html, useEffect } from './vendor/preact.js';
+import { call } from './client.js';
 import { size, usage } from './format.js';
 import { addressOf } from './pages/files/listing.js';
-import { places, placesWithTrash, topOf } from './places.js';
+import { places, placesWithTrash, topOf, useFileChanges } from './places.js';
+import { session } from './session.js';
 import { t } from './text.js';
-import { Icon, Progress } from './ui.js';
+import { Icon, Progress, useLoad } from './ui.js';
 
 /** @typedef {{ id: string, title: string, icon?: import('./icons.js').IconName, address: string }} Link */
 
@@ -44,6 +46,23 @@ export const Tabs = ({ current }) => html`<nav class="tabs" aria-label=${t('plac
 export function currentLink(name, [bucket, ...key]) {
   if (name !== 'files' || !bucket) return name;
   return { home: 'home', team: 'teams', shared: 'shared', bucket: places().lists_buckets ? 'files' : 'teams' }[topOf(bucket, key.join('/')).kind];
+}
+
+/** @typedef {{ kind: string, at: number, count: number, sender: import('./pages/files/author.js').Person | null, bucket: string, key: string }} Notice */
+
+/** Only users get shares. */
+export const getsNotices = () => Boolean(session()?.arn.includes(':user/'));
+
+/** Loads the unread notices: again on another page, after a change, and when the person returns to the window. @param {string} page */
+export function useNotices(page) {
+  const load = async (/** @type {AbortSignal} */ signal) => /** @type {Notice[]} */ (getsNotices() ? (await call('GET', 'files/notices', undefined, { signal })).notices : []);
+  const notices = useLoad(load, [page, session()?.arn]);
+  useFileChanges(notices.reload);
+  useEffect(() => {
+    addEventListener('focus', notices.reload);
+    return () => removeEventListener('focus', notices.reload);
+  }, []);
+  return notices;
 }
 
 /** How much of its space a place uses. @param {{ space: import('./places.js').Space }} properties */

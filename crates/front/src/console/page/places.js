@@ -7,7 +7,7 @@ import { t } from './text.js';
 
 /** @typedef {'read' | 'change'} Access */
 /** @typedef {{ bucket: string, bytes: number, quota: number | null, unavailable?: boolean }} Space */
-/** @typedef {{ id: string, bucket: string, key: string, access: Access, owner: string, owner_name: string | null, group: string | null }} Share */
+/** @typedef {{ id: string, bucket: string, key: string, access: Access, owner: string, of_team?: boolean, owner_name: string | null, group: string | null }} Share */
 /** @typedef {Space & { name: string, access?: Access, handed_over?: boolean }} Team */
 
 /**

@@ -39,7 +39,7 @@ async function leave(share) {
 /** @param {SharedEntry} entry */
 const more = ({ shares }) => [
   ...shares.filter(share => !share.group).map(share => ({ title: t('places.leave'), icon: 'close', run: () => leave(share) })),
-  { title: t('offers.block'), icon: 'lock', run: () => block(shares[0]) },
+  ...(shares[0].of_team ? [] : [{ title: t('offers.block'), icon: 'lock', run: () => block(shares[0]) }]),
 ];
 
 export default function SharedWithMe() {

@@ -1,12 +1,12 @@
 /** The share links of a person, and for administrators those of all people. */
 import { html, useState } from '../vendor/preact.js';
-import { count } from '../format.js';
+import { count, dateTime } from '../format.js';
 import { isAdministrator, isFolderKey, titleOf } from '../places.js';
 import { t } from '../text.js';
-import { confirm, Dialog, Empty, explain, Menu, notify, openDialog, Page, Table, Time, Trouble, useLoad } from '../ui.js';
+import { Check, confirm, Dialog, Empty, explain, explained, Form, Menu, notify, openDialog, Page, Table, Time, Trouble, useLoad } from '../ui.js';
 import { Thumbnail } from './files/thumbnail.js';
 import { ChangeDialog, Created } from './sharing/dialog.js';
-import { hasEnded, listAll, listOwn, remove } from './sharing/links.js';
+import { change, hasEnded, listAll, listOwn, remove } from './sharing/links.js';
 
 /** @typedef {import('./sharing/links.js').ShareLink} ShareLink */
 
@@ -45,10 +45,25 @@ function endOf(link) {
   return html`<span class="badge">${t('sharing.ended')}</span>${link.revoked && link.token && html`<br /><small>${t('sharing.whyRevoked')}</small>`}`;
 }
 
+/** Somebody else may have made links with the old password, so the person sees each one. @param {{ links: ShareLink[], close: () => void }} properties */
+function Renewal({ links, close }) {
+  /** @param {Record<string, any>} chosen */
+  const renew = async chosen => {
+    for (const { id, expires = null, downloads_max = null } of links) if (chosen[id]) await change(id, { expires, downloads_max });
+    close();
+  };
+  return html`<${Dialog} title=${t('sharing.renewAll')} onClose=${close}><${Form} submit=${t('sharing.renew')} onCancel=${close} onSubmit=${explained(renew)}>
+    <p>${t('sharing.renewText')}</p>
+    ${links.map(link => html`<${Check} name=${link.id} defaultChecked label=${titleOf(link.bucket, link.key)} hint=${`${t(`sharing.short_${link.access}`)} · ${dateTime(link.created)}`} />`)}
+  <//><//>`;
+}
+
 export default function Shares() {
   const [showsAll, setShowsAll] = useState(false);
   const { data, error, isLoading, reload } = useLoad(showsAll ? listAll : listOwn, [showsAll]);
   const links = data?.toSorted((a, b) => (a.created < b.created ? 1 : -1)) ?? [];
+  const renewable = links.filter(link => link.revoked && link.token && !link.out_of_reach && !hasEnded({ ...link, revoked: false }));
+  const renew = () => openDialog(close => html`<${Renewal} links=${renewable} close=${close} />`).then(reload);
   const columns = [
     {
       title: t('sharing.name'),
@@ -69,6 +84,7 @@ export default function Shares() {
     { title: t('sharing.actions'), cell: (/** @type {ShareLink} */ link) => html`<${Menu} label=${t('sharing.actions')} items=${() => actions(link, reload)} />` },
   ];
   return html`<${Page} title=${t(showsAll ? 'sharing.all' : 'places.shares')}>
+      ${renewable.length > 0 && html`<button onClick=${renew}>${t('sharing.renewAll')}</button>`}
       ${isAdministrator() && html`<button onClick=${() => setShowsAll(!showsAll)}>${t(showsAll ? 'sharing.own' : 'sharing.all')}</button>`}
     <//>
     <${Trouble} error=${error} />

@@ -111,7 +111,7 @@ export const ACTIONS = [
   { id: 'rename', title: 'files.rename', icon: 'edit', isFor: (entries, place) => entries.length === 1 && mayChange(entries, place), run: dialog(dialogs, 'Renaming') },
   { id: 'move', title: 'files.move', icon: 'move', isFor: mayChange, run: dialog(destination, 'Destination', { kind: 'move' }) },
   { id: 'copy', title: 'files.copy', icon: 'copy', isFor: isThere, run: dialog(destination, 'Destination', { kind: 'copy' }) },
-  { id: 'details', title: 'files.details', icon: 'info', isFor: entries => isThere(entries) && isOneFile(entries), run: dialog(versions, 'Details') },
+  { id: 'details', title: 'files.details', icon: 'info', isFor: entries => isThere(entries) && entries.length === 1, run: dialog(() => import('./details.js'), 'Details') },
   {
     id: 'versions',
     title: 'files.versions',

@@ -28,12 +28,13 @@ export function portions(keys) {
   return lists;
 }
 
-/** @param {{ bucket: string, key: string, size: number, date: string | null, etag?: string | null, shared?: boolean }} entry @returns {import('./listing.js').Entry} */
-export const toEntry = ({ bucket, key, size, date, etag, shared }) => ({
+/** @param {{ bucket: string, key: string, size: number, date: string | null, etag?: string | null, shared?: boolean, author?: import('./author.js').Author }} entry @returns {import('./listing.js').Entry} */
+export const toEntry = ({ bucket, key, size, date, etag, shared, author }) => ({
   bucket,
   key,
   size,
   etag,
+  author,
   isFolder: key === '' || key.endsWith('/'),
   name: nameOf(key),
   modified: date ?? '',

@@ -7,7 +7,7 @@ import { Empty, Icon, isTouch, Menu, Page, Trouble, useLoad } from '../../ui.js'
 import { filesOf } from '../../uploads/collect.js';
 import { enqueue } from '../../uploads/queue.js';
 import { ACTIONS, itemsFor, openLoaded } from './actions.js';
-import { listFolder, search } from './calls.js';
+import { listFolder, search, toEntry } from './calls.js';
 import { useDrop } from './drag.js';
 import { sorted, useListing } from './entries.js';
 import { useLayout } from './layout.js';
@@ -120,6 +120,7 @@ export default function Folder({ bucket, prefix }) {
           <${SearchField} label=${t('files.find')} text=${text} onSearch=${(/** @type {string} */ text) => follow(bucket, folder, text)} />
           <${Menu} label=${t('files.view')} class="plain view" items=${items}><${Icon} name="settings" /><span>${t('files.view')}</span><//>
           ${layout.button}
+          ${top.kind !== 'bucket' && html`<${About} place=${place} />`}
         </div>`}
     <${Trouble} error=${error} />
     ${isLost && html`<p>${t('places.mayHaveMoved')} <a href="#/shared">${t('places.toShared')}</a></p>`}
@@ -145,6 +146,12 @@ function shortcut(event, { chosen, clear, selectAll }, place) {
   else if (event.key === 'a' && (event.ctrlKey || event.metaKey)) selectAll();
   else return;
   event.preventDefault();
+}
+
+/** Opens the side panel of the folder itself. @param {{ place: Place }} properties */
+function About({ place }) {
+  const open = () => openLoaded(import('./details.js'), 'Details', { entries: [toEntry({ bucket: place.bucket, key: place.prefix, size: 0, date: null })], place });
+  return html`<button class="plain" aria-label=${t('details.ofFolder')} title=${t('details.ofFolder')} onClick=${open}><${Icon} name="info" /></button>`;
 }
 
 /** Buttons for new files and folders. @param {{ place: Place }} properties */

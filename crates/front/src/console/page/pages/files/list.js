@@ -5,6 +5,7 @@ import { filesChanged, folderText, isFolderKey, topOf } from '../../places.js';
 import { t } from '../../text.js';
 import { Icon, Lazy, Menu, openMenu, ShortTime } from '../../ui.js';
 import { itemsFor, openLoaded } from './actions.js';
+import { authorName, Byline, isMe } from './author.js';
 import { startDrag } from './drag.js';
 import { breakable } from './layout.js';
 import { addressOf, folderOf } from './listing.js';
@@ -82,8 +83,11 @@ export function List({ entries, place, selection, sort, setSort, note, more, dat
     ...(place?.mayChange && !entry.isDeleted && { draggable: true, onDragStart: (/** @type {DragEvent} */ event) => startDrag(event, place.bucket, meant(entry)) }),
   });
 
+  // A column with only the reader's own name says nothing.
+  const hasAuthors = entries.some(({ author }) => author && !isMe(author));
   const head = html`${selection && checkHead(selection)}
     ${SORTS.map(by => (sort && setSort ? sortHead(by, sort, setSort) : html`<th class=${by === 'name' ? '' : by}>${(by === 'modified' && dateTitle) || t(`files.${by}`)}</th>`))}
+    ${hasAuthors && html`<th class="author">${t('authors.column')}</th>`}
     <th class="actions"><span class="hidden">${t('files.actions')}</span></th>`;
   /** @param {Entry} entry */
   const title = entry => {
@@ -100,14 +104,16 @@ export function List({ entries, place, selection, sort, setSort, note, more, dat
   const row = entry => {
     const date = entry.modified && html`<${ShortTime} date=${entry.modified} />`;
     const when = dateTitle && html`<span class="on-phone">${date} · </span>`;
+    const by = entry.author && !isMe(entry.author) && html` · <bdi>${authorName(entry.author)}</bdi>`;
     const amount = entry.isFolder ? '' : entry.isDeleted ? t('files.wasDeleted') : size(entry.size);
     return html`${selection && checkCell(selection, entry)}
       <td class="name-cell">
         <div>${title(entry)}</div>
-        ${note ? html`<small class="note">${when}${note(entry)}</small>` : !entry.isFolder && html`<small>${amount} · ${date}</small>`}
+        ${note ? html`<small class="note">${when}${note(entry)}</small>` : !entry.isFolder && html`<small>${amount} · ${date}${by}</small>`}
       </td>
       <td class="size">${amount}</td>
       <td class="modified">${date}</td>
+      ${hasAuthors && html`<td class="author"><${Byline} author=${entry.author} /></td>`}
       <td class="actions">${menu(entry)}</td>`;
   };
   const common = { label: t('files.title'), items: entries, id: (/** @type {Entry} */ entry) => `${entry.bucket}/${entry.key}`, isSelected: selection?.has, attributes, onEnd };

@@ -14,6 +14,7 @@ import { elements, s3Document, value } from '../../client.js';
  * @property {string | null} [etag]
  * @property {string} [bucket] in lists with entries of several places
  * @property {boolean} [isShared] it has a link, or other people have access
+ * @property {import('./author.js').Author} [author] who has written the file, in a home or team folder
  * @property {string} [version]
  * @property {string} [since] of a deleted folder: files that were deleted before this time did not go with the folder
  * @property {boolean} [isDeleted] the latest version says that the file is deleted, so it can be restored

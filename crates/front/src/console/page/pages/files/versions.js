@@ -1,52 +1,18 @@
-/** What is known about a file, and its older versions. */
+/** The older versions of a file. */
 import { html, useState } from '../../vendor/preact.js';
-import { s3 } from '../../client.js';
 import { size } from '../../format.js';
-import { pathText, places, topOf } from '../../places.js';
+import { topOf } from '../../places.js';
 import { t } from '../../text.js';
-import { Dialog, explain, Icon, Lazy, Menu, notify, Time, Trouble, useLoad } from '../../ui.js';
+import { Dialog, explain, Icon, Menu, notify, Time, Trouble, useLoad } from '../../ui.js';
 import { addressOf } from '../preview/source.js';
 import { openLoaded } from './actions.js';
+import { Byline } from './author.js';
 import { fileCall } from './calls.js';
 import { deleteVersion, restoreVersion } from './changes.js';
 import { download } from './download.js';
 import { listVersions, pages } from './listing.js';
 
 /** @typedef {import('./listing.js').Entry} Entry */
-
-/** Headers that people can use, with the names of their texts. The rest is about the transfer. */
-const HEADERS = {
-  'content-type': 'files.type',
-  'x-amz-storage-class': 'files.storageClass',
-  'x-amz-server-side-encryption': 'files.encryption',
-  'x-amz-version-id': 'files.version',
-  etag: 'ETag',
-};
-
-/** @param {import('./dialogs.js').Properties} properties */
-export function Details({ entries: [entry], place, close }) {
-  const { data, error } = useLoad(
-    async signal => Array.from((await s3('HEAD', place.bucket, entry.key, { headers: { 'x-amz-checksum-mode': 'ENABLED' }, signal })).headers),
-    [entry.key],
-  );
-  const rows = [
-    [t('files.path'), pathText(place.bucket, entry.key)],
-    [t('files.size'), size(entry.size)],
-    [t('files.modified'), html`<${Time} date=${entry.modified} />`],
-    ...(data ?? []).flatMap(([name, value]) => {
-      // The others mean something only to people who know S3.
-      if (name !== 'content-type' && !places().lists_buckets) return [];
-      if (name in HEADERS) return [[t(HEADERS[/** @type {keyof typeof HEADERS} */ (name)]), value]];
-      const [, own] = name.match(/^x-amz-(?:meta-|checksum-(?!type))(.+)/) ?? [];
-      return own ? [[own.toUpperCase() === own || name.includes('checksum') ? own.toUpperCase() : own, value]] : [];
-    }),
-  ];
-  return html`<${Dialog} title=${entry.name} onClose=${close}>
-    <${Trouble} error=${error} />
-    <dl>${rows.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>
-    ${topOf(place.bucket, entry.key).kind === 'bucket' && html`<${Lazy} load=${() => import('./object.js')} bucket=${place.bucket} path=${entry.key} />`}
-  <//>`;
-}
 
 /** All versions of one file, the latest first. @param {string} bucket @param {string} key @param {AbortSignal} signal */
 async function versionsOf(bucket, key, signal) {
@@ -62,6 +28,10 @@ async function versionsOf(bucket, key, signal) {
 /** @param {import('./dialogs.js').Properties} properties */
 export function Versions({ entries: [entry], place, close }) {
   const { data, error, reload } = useLoad(signal => versionsOf(place.bucket, entry.key, signal), [entry.key]);
+  // S3 has no field for authors. The activity has them, with the time of each version.
+  const { data: details } = useLoad(async signal => data && topOf(place.bucket, entry.key).kind !== 'bucket' && fileCall('details', { bucket: place.bucket, key: entry.key }, signal), [data]);
+  /** @param {Entry} version */
+  const authorOf = ({ modified }) => details?.activity?.find((/** @type {{ at: string }} */ { at }) => at === modified)?.author;
   /** @param {Promise<any>} change */
   const after = change =>
     change.then(
@@ -87,7 +57,7 @@ export function Versions({ entries: [entry], place, close }) {
     <ul class="list">
       ${data?.map((version, index) => html`<li key=${version.version}>
         <${Icon} name=${version.isDeleted ? 'trash' : 'file'} />
-        <span class="grow"><${Time} date=${version.modified} /><br /><small>${version.isDeleted ? t('files.wasDeleted') : size(version.size)}</small></span>
+        <span class="grow"><${Time} date=${version.modified} /><br /><small>${version.isDeleted ? t('files.wasDeleted') : size(version.size)}<${Byline} author=${authorOf(version)} /></small></span>
         ${index === 0 && html`<span class="badge">${t('files.latest')}</span>`}
         <${Menu} label=${t('files.actions')} items=${() => items(version, index === 0)} />
       </li>`)}
@@ -97,7 +67,7 @@ export function Versions({ entries: [entry], place, close }) {
 
 /** What a file was before it was replaced, as the trash keeps it. @param {import('./dialogs.js').Properties} properties */
 export function EarlierVersions({ entries: [{ key, name }], place: { bucket, reload }, close }) {
-  /** @type {(signal: AbortSignal) => Promise<{ versions: { id: string, size: number, date: string, replaced: string }[] }>} */
+  /** @type {(signal: AbortSignal) => Promise<{ versions: { id: string, size: number, date: string, replaced: string, author: import('./author.js').Author | null }[] }>} */
   const load = signal => fileCall('versions', { bucket, key }, signal);
   const { data, error } = useLoad(load, [key]);
   const [failure, setFailure] = useState(/** @type {any} */ (null));
@@ -119,7 +89,7 @@ export function EarlierVersions({ entries: [{ key, name }], place: { bucket, rel
     ${data && html`<p class="muted">${t(data.versions.length > 0 ? 'files.versionsHint' : 'files.noVersions')}</p>`}
     ${data && data.versions.length > 0 && html`<ul class="list">
       ${data.versions.map((version, index) => html`<li key=${version.id} class="wraps">
-        <span class="grow"><${Time} date=${version.date} /><br /><small>${size(version.size)} · ${t('files.replacedAt')} <${Time} date=${version.replaced} /></small></span>
+        <span class="grow"><${Time} date=${version.date} /><br /><small>${size(version.size)} · ${t('files.replacedAt')} <${Time} date=${version.replaced} /><${Byline} author=${version.author} /></small></span>
         <div class="row">
           <button onClick=${() => open(index)}>${t('files.open')}</button>
           <button onClick=${() => restore(version.id)}><${Icon} name="restore" />${t('files.restore')}</button>

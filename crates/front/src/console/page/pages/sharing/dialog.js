@@ -1,6 +1,6 @@
 /** Dialogs that share a file or folder by a link or with people, and that change a link. */
 import { html, useState } from '../../vendor/preact.js';
-import { filesChanged, isFolderKey, titleOf, topOf } from '../../places.js';
+import { filesChanged, isFolderKey, places, titleOf, topOf } from '../../places.js';
 import { t } from '../../text.js';
 import { Choice, Copyable, Dialog, explained, Field, Form, Time, useLoad } from '../../ui.js';
 import { folderOf } from '../files/listing.js';
@@ -57,13 +57,14 @@ function Fields({ link, isUpload }) {
 export function ShareDialog({ bucket, path, close }) {
   const [way, setWay] = useState('byLink');
   const [shown, show] = useState(/** @type {{ link: ShareLink, code?: string } | null} */ (null));
-  // Only the own files can be shared with people.
-  const hasWays = topOf(bucket, path).isOwn && !shown;
+  // People share their own files with other people, and managers the subfolders of team folders.
+  const isTeam = places().manages_teams && bucket.startsWith('team-') && isFolderKey(path);
+  const hasWays = (topOf(bucket, path).isOwn || isTeam) && !shown;
   return html`<${Dialog} title=${t('sharing.shareTitle', { name: titleOf(bucket, path) })} onClose=${close}>
     ${hasWays && html`<div class="ways">
       ${['byLink', 'withPeople'].map(name => html`<button aria-pressed=${way === name} onClick=${() => setWay(name)}>${t(`sharing.${name}`)}</button>`)}
     </div>`}
-    ${shown ? html`<${Created} ...${shown} />` : html`<${way === 'byLink' ? NewLink : Members} bucket=${bucket} path=${path} show=${show} />`}
+    ${shown ? html`<${Created} ...${shown} />` : html`<${way === 'byLink' ? NewLink : Members} bucket=${bucket} path=${path} show=${show} isTeam=${isTeam} />`}
     ${folderOf(path) && html`<p class="muted above"><small>${t('sharing.pathIsVisible', { path: folderOf(path).slice(0, -1) })}</small></p>`}
   <//>`;
 }
