@@ -28,10 +28,15 @@ async function versionsOf(bucket, key, signal) {
 /** @param {import('./dialogs.js').Properties} properties */
 export function Versions({ entries: [entry], place, close }) {
   const { data, error, reload } = useLoad(signal => versionsOf(place.bucket, entry.key, signal), [entry.key]);
-  // S3 has no field for authors. The activity has them, with the time of each version.
+  // S3 lists no authors, and whole seconds. The activity has the same versions in the same order.
   const { data: details } = useLoad(async signal => data && topOf(place.bucket, entry.key).kind !== 'bucket' && fileCall('details', { bucket: place.bucket, key: entry.key }, signal), [data]);
   /** @param {Entry} version */
-  const authorOf = ({ modified }) => details?.activity?.find((/** @type {{ at: string }} */ { at }) => at === modified)?.author;
+  const authorOf = version => {
+    const isThen = (/** @type {string} */ time) => time.slice(0, 19) === version.modified.slice(0, 19);
+    const versions = data?.filter(({ modified }) => isThen(modified)) ?? [];
+    const changes = details?.activity?.filter((/** @type {{ at: string }} */ { at }) => isThen(at));
+    return changes?.length === versions.length ? changes[versions.indexOf(version)]?.author : undefined;
+  };
   /** @param {Promise<any>} change */
   const after = change =>
     change.then(
