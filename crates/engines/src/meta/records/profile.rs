@@ -66,7 +66,7 @@ pub struct RenamedUser(pub String);
 
 impl Record for RenamedUser {}
 
-/// What a person was told about shares and uploads.
+/// The notices that a person has read, and the mail about them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NoticeState {
     /// Time of the newest notice that the person has marked as read, and the time at which the person did so.

@@ -1,6 +1,6 @@
 //! The people whom a user knows: those in its groups and team folders, and those who share with it.
 //!
-//! Only an administrator or the other person can make somebody a colleague. So no user can learn the names of strangers.
+//! Only an administrator or the other person can add a colleague. So no user can learn the names of strangers.
 
 use std::collections::BTreeMap;
 

@@ -18,7 +18,7 @@ pub(super) enum ShownAuthor {
     Former,
     Administrator,
     Visitor,
-    /// A role, or somebody of another account.
+    /// A role, or a caller of another account.
     Other,
 }
 

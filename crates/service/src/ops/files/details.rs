@@ -38,7 +38,7 @@ const PAGES_MAX: usize = 100;
 
 /// The details of a file or folder.
 #[derive(Default, Serialize)]
-pub struct FileDetails {
+pub struct PathDetails {
     /// Number and size of the files, with those in subfolders.
     files: u64,
     bytes: u64,
@@ -76,10 +76,10 @@ fn keep_newest(changes: &mut Vec<FileActivity>, more: impl IntoIterator<Item = F
 
 impl FileLayer<'_> {
     /// Returns the details of a file or folder.
-    pub async fn details(&self, bucket: &str, key: &str) -> Result<FileDetails, Error> {
+    pub async fn details(&self, bucket: &str, key: &str) -> Result<PathDetails, Error> {
         let bucket = self.open(bucket).await?;
         let mut details =
-            FileDetails { has_history: self.has_trash(&bucket).await?, ..FileDetails::default() };
+            PathDetails { has_history: self.has_trash(&bucket).await?, ..PathDetails::default() };
         let changes = match is_folder(key) {
             true => self.read_folder(&bucket, key, &mut details).await?,
             false => self.read_file(&bucket, key, &mut details).await?,
@@ -115,7 +115,7 @@ impl FileLayer<'_> {
         &self,
         bucket: &OpenBucket,
         key: &str,
-        details: &mut FileDetails,
+        details: &mut PathDetails,
     ) -> Result<Vec<FileActivity>, Error> {
         self.require(bucket, FileAccess::Object(Operation::GetObject, key)).await?;
         let file = self.store().objects().get(bucket.id(), &object_key(key)?).await?;
@@ -136,7 +136,7 @@ impl FileLayer<'_> {
         &self,
         bucket: &OpenBucket,
         folder: &str,
-        details: &mut FileDetails,
+        details: &mut PathDetails,
     ) -> Result<Vec<FileActivity>, Error> {
         check_folder(folder)?;
         self.require(bucket, FileAccess::ListAll(folder)).await?;
