@@ -85,6 +85,48 @@ async function damagedArchives({ page }) {
   }
 }
 
+/** Applies one to three random changes to an archive, the same ones in each run. @param {Visitor} visitor */
+async function fuzzedArchives({ page }) {
+  for (const isZip64 of [false, true]) {
+    const outcomes = await page.evaluate(async (original) => {
+      const { members, unpack } = await import(new URL("-/pages/preview/zip.js", document.baseURI).href);
+      const seen = new Set();
+      let state = 1;
+      const below = (/** @type {number} */ bound) => (state = (state * 48271) % 0x7fffffff) % bound;
+      for (let round = 0; round < 5000; round++) {
+        const bytes = [...original];
+        for (let changes = below(3); changes >= 0; changes--) {
+          const added = [[0], [0xff, 0xff, 0xff, 0xff], [below(256)], bytes.slice(below(bytes.length)).slice(0, below(8))][below(4)];
+          bytes.splice(below(bytes.length), below(8) ? added.length : below(60), ...added);
+        }
+        // A real blob takes a millisecond for each read.
+        const read = async (/** @type {number} */ start, /** @type {number} */ end) => ({ arrayBuffer: async () => Uint8Array.from(bytes.slice(start, end)).buffer });
+        try {
+          const all = await members(read, bytes.length);
+          seen.add(`${all.length} files`);
+          if (round % 10 === 0) seen.add(await (await unpack(read, all[below(3)])).text());
+        } catch (/** @type {any} */ error) {
+          seen.add(error.name);
+        }
+      }
+      return [...seen].sort();
+    }, [...zipOf({ a: "text", "b.jpg": "text", c: "text" }, isZip64)]);
+    assert.deepEqual(outcomes, ["3 files", "RangeError", "text"]);
+  }
+}
+
+/** @param {Visitor} visitor */
+async function legacyNames(visitor) {
+  const named = (/** @type {string} */ bytes) => Buffer.from(zipOf({ "#####.txt": "" }).toString("latin1").replaceAll("#####", bytes), "latin1");
+  await visitor.has({ "a.zip": named("Gr\x94\xe1e"), "b.zip": named("\xcb\xb5\xc3\xf71"), "c.zip": named("\x90cole") });
+  await visitor.click("a.zip");
+  await visitor.sees("Größe.txt");
+  for (const name of ["说明1.txt", "École.txt"]) {
+    await visitor.click("Next file");
+    await visitor.sees(name);
+  }
+}
+
 /** @param {Visitor} visitor */
 async function earlierVersions(visitor) {
   const { server, person, page } = visitor;
@@ -150,6 +192,8 @@ export const checks = [
   ["an office document opens as a PDF, also for a visitor with a phone", documents, { person: true }],
   ["a ZIP file opens, and so do the files in it", archives, { person: true }],
   ["a damaged ZIP file never gives wrong content", damagedArchives],
+  ["a fuzzed ZIP file gives all its files or an error", fuzzedArchives],
+  ["names in a ZIP file can be in code page 437 or in GBK", legacyNames, { person: true }],
   ["earlier versions in a home open and download", earlierVersions, { person: true }],
   ["shares, links and denied tags give no earlier version", rightsToVersions, { person: true }],
   ["a deleted folder opens, and one file of it is restored", deletedFolders, { person: true }],

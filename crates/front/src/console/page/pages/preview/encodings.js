@@ -41,3 +41,22 @@ export function decodeText(bytes, isCut) {
   }
   return null;
 }
+
+/** The upper half of code page 437, which browsers lack. */
+const CP437 = 'ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜ¢£¥₧ƒáíóúñÑªº¿⌐¬½¼¡«»░▒▓│┤╡╢╖╕╣║╗╝╜╛┐└┴┬├─┼╞╟╚╔╩╦╠═╬╧╨╤╥╙╘╒╓╫╪┘┌█▄▌▐▀αßΓπΣσµτΦΘΩδ∞φε∩≡±≥≤⌠⌡÷≈°∙·√ⁿ²■\u00a0';
+
+/**
+ * Returns a function that decodes the names of one ZIP archive. They are UTF-8, or else in the code page of the system that has made it:
+ * 437 by the specification, and GBK on a Chinese Windows.
+ * @param {Uint8Array[]} names
+ */
+export function nameDecoder(names) {
+  const [utf8, gbk] = ['utf-8', 'gb18030'].map(encoding => new TextDecoder(encoding));
+  const fits = (/** @type {TextDecoder} */ decoder, /** @type {Uint8Array} */ name) => !decoder.decode(name).includes('\ufffd');
+  const legacy = names.filter(name => !fits(utf8, name));
+  // The common Chinese characters have two bytes above 0xa0, where code page 437 has hardly any letters.
+  const hasChinese = (/** @type {Uint8Array} */ name) => name.some((byte, index) => byte >= 0xb0 && name[index + 1] > 0xa0);
+  const isChinese = legacy.some(hasChinese) && legacy.every(name => fits(gbk, name));
+  const cp437 = (/** @type {Uint8Array} */ name) => Array.from(name, byte => CP437[byte - 128] ?? String.fromCharCode(byte)).join('');
+  return (/** @type {Uint8Array} */ name) => (fits(utf8, name) ? utf8.decode(name) : isChinese ? gbk.decode(name) : cp437(name));
+}

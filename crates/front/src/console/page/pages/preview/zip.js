@@ -1,6 +1,6 @@
 /** Reads ZIP archives, also ZIP64, in pieces (PKWARE's APPNOTE, section 4.3). A damaged or unsupported one causes a `RangeError`. */
 import { update as crc32 } from '../../uploads/crc32.js';
-import { decodeText } from './encodings.js';
+import { nameDecoder } from './encodings.js';
 
 /** @typedef {(start: number, end: number) => Promise<Blob>} Reader */
 /** @typedef {{ key: string, size: number, packed: number, offset: number, method: number, checksum: number, isEncrypted: boolean }} Member */
@@ -29,26 +29,26 @@ async function fields(read, start, length) {
   };
 }
 
-/** Returns the start and the length of the central directory. @param {Reader} read @param {number} size */
+/** Returns the start, the length and the number of entries of the central directory, and the start of the record after it. @param {Reader} read @param {number} size */
 async function findDirectory(read, size) {
   // The locator of ZIP64, the last record, and its comment.
   const length = Math.min(size, 20 + 22 + 0xffff);
   const tail = await fields(read, size - length, length);
   let at = length - 22;
   while (tail.u32(at) !== END) at--;
-  if (at < 20 || tail.u32(at - 20) !== LOCATOR_64) return [tail.u32(at + 16), tail.u32(at + 12)];
+  if (at < 20 || tail.u32(at - 20) !== LOCATOR_64) return [tail.u32(at + 16), tail.u32(at + 12), tail.u16(at + 10), size - length + at];
   expect(tail.u64(at - 12) + 56 <= size);
   const end = await fields(read, tail.u64(at - 12), 56);
   expect(end.u32(0) === END_64);
-  return [end.u64(48), end.u64(40)];
+  return [end.u64(48), end.u64(40), end.u64(32), tail.u64(at - 12)];
 }
 
 /** Returns the files and folders of an archive. @param {Reader} read @param {number} archiveBytes */
 export async function members(read, archiveBytes) {
-  const [start, length] = await findDirectory(read, archiveBytes);
-  expect(length <= DIRECTORY_BYTES_MAX && start + length <= archiveBytes);
+  const [start, length, count, end] = await findDirectory(read, archiveBytes);
+  expect(length <= DIRECTORY_BYTES_MAX && start + length === end);
   const { bytes, u16, u32, u64 } = await fields(read, start, length);
-  /** @type {Member[]} */
+  /** @type {(Omit<Member, 'key'> & { name: Uint8Array })[]} */
   const all = [];
   for (let at = 0; at < length; ) {
     expect(u32(at) === CENTRAL);
@@ -60,11 +60,14 @@ export async function members(read, archiveBytes) {
     const [size, packed, offset] = [24, 20, 42].map(field => (u32(at + field) < 0xffffffff ? u32(at + field) : u64((wide += 8) - 4)));
     expect(offset + 30 + packed <= start);
     const name = bytes.subarray(at + 46, extras);
-    const key = (decodeText(name, false) ?? new TextDecoder().decode(name)).replaceAll('\\', '/');
-    all.push({ key, size, packed, offset, method: u16(at + 10), checksum: u32(at + 16), isEncrypted: Boolean(u16(at + 8) & 1) });
+    all.push({ name, size, packed, offset, method: u16(at + 10), checksum: u32(at + 16), isEncrypted: Boolean(u16(at + 8) & 1) });
     at = comment + u16(at + 32);
+    expect(at <= length);
   }
-  return all;
+  // Programs without ZIP64 let the number overflow, or stop at its largest value.
+  expect([all.length, all.length & 0xffff, Math.min(all.length, 0xffff)].includes(count));
+  const decode = nameDecoder(all.map(({ name }) => name));
+  return all.map(({ name, ...member }) => ({ key: decode(name).replaceAll('\\', '/'), ...member }));
 }
 
 /** Unpacks a file. It stops at the size that the directory names. @param {Reader} read @param {Member} member */
