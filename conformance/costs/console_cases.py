@@ -111,6 +111,7 @@ def console_calls() -> Cases:
         "GET files/tasks": lambda _: None,
         "POST files/list": lambda s: {"bucket": s.home, "folder": "", "limit": 5000},
         "POST files/search": lambda _: {"text": "é " * 100},
+        **dict.fromkeys(("POST files/timeline", "POST files/capture-dates"), lambda _: {"after": None}),
         "POST files/trash": lambda s: {"bucket": s.home},
         "POST files/shares": lambda s: {"bucket": s.home, "key": SHARED},
         **dict.fromkeys(("GET account", "GET account/sessions", "GET account/app-passwords", "GET keys"), lambda _: None),

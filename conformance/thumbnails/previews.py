@@ -1,6 +1,7 @@
 """Thumbnails from the real child processes, with and without libvips, ffmpeg, LibreOffice and their sandbox. The checks make all their files."""
 
 import base64
+import concurrent.futures
 import contextlib
 import http.client
 import json
@@ -9,13 +10,16 @@ import pathlib
 import re
 import select
 import shutil
+import signal
 import socket
+import struct
 import subprocess
 import tempfile
 import time
 import zipfile
 from collections.abc import Callable
 from collections.abc import Iterator
+from typing import Any
 
 import checks
 from checks import equal
@@ -61,6 +65,19 @@ class Gallery:
         status, _, body = console.request("GET", "/-/thumbnail", {"bucket": "photos", "key": key, "size": size})
         true(status in (200, 400), f"{key}: {status} {body[:300]}")
         return bytes(body) if status == 200 else None
+
+    def call(self, name: str, /, **document: object) -> dict[str, Any]:
+        """Sends a call of the console."""
+        console = Client(self.console_port, holdall.ACCESS_KEY, holdall.SECRET_KEY, timeout=150)
+        status, _, body = console.request("POST", f"/-/api/{name}", None, json.dumps(document).encode())
+        equal(status, 200, str(body[:300]))
+        return dict(json.loads(body))
+
+    def child(self, program: str) -> int:
+        """Waits until a child of the server has become a program, and returns its id."""
+        while not (found := self.shell(f"pgrep -x -P {self.server.process.pid} {program} || true")):
+            time.sleep(0.02)
+        return int(found)
 
     def thumbnail(self, name: str, size: str = "small") -> bytes | None:
         self.put(name, (self.folder / name).read_bytes())
@@ -162,6 +179,55 @@ def metadata(_: None) -> None:
             site.expect(name, (569, 320) if name == "a.heic" else (320, 569))
             places = [bool(site.shell(f"exiftool -location:all {file}")) for file in (name, "answer.jpg")]
             equal(places, [True, False], f"a location in {name} and in its thumbnail")
+            link = site.call("share-links", bucket="photos", key=name, access="read")
+            keys = site.call("share-links-open", token=link["token"])["credentials"]
+            for size in ("small", "large", "full"):
+                visitor, query = Client(site.console_port, keys["access_key"], keys["secret_key"]), {"bucket": "photos", "key": name, "size": size}
+                status, _, jpeg = visitor.request("GET", "/-/thumbnail", query, b"", {"x-amz-security-token": keys["session_token"]})
+                (site.folder / "answer.jpg").write_bytes(jpeg)
+                equal((status, site.shell("exiftool -exif:all -xmp:all -location:all answer.jpg")), (200, b""), f"{name}, {size}, for a visitor")
+
+
+@check("each format has its capture date, also after a file that exhausts the parser")
+def capture_dates(_: None) -> None:
+    with gallery() as site:
+        pictures, films = ["a.jpg", "a.heic", "a.avif", "a.tif", "a.png", "a.webp"], ["b.mp4", "b.mov", "b.m4v", "b.webm", "b.mkv"]
+        for name in pictures:
+            site.draw(name)
+        site.shell(f"exiftool -q -m '-EXIF:DateTimeOriginal=2001:09:09 01:46:40' {' '.join(pictures)}")
+        for name in films:
+            # The header of the MOV follows some MB of frames.
+            site.shell(f"{FILM} -metadata creation_time=2001-09-09T01:46:40Z {'-c:v rawvideo -pix_fmt uyvy422' * ('mov' in name)} {name}")
+        for name in pictures + films:
+            site.put(name, (site.folder / name).read_bytes())
+        # A thousand directories that overlap, with 65,535 entries each.
+        pointers = b"".join(struct.pack("<HHII", 0x8769, 4, 1, 12_014 + 12 * number) for number in range(1000))
+        site.put("c.tif", b"II*\0\x08\0\0\0\xe8\x03" + pointers + bytes(4) + b"\xff" * 900_000, {"x-amz-meta-mtime": "5"})
+        within, after = {"bucket": "photos", "folder": ""}, None
+        while after := site.call("files/capture-dates", within=within, after=after)["next"]:
+            pass
+        page = site.call("files/timeline", within=within)
+        expected = {name: (10**9, 120 if name in films else None) for name in pictures + films} | {"c.tif": (5, None)}
+        equal(({item["key"]: (item["taken"], item["duration"]) for item in page["entries"]}, page["pending"]), (expected, False))
+
+
+@check("a program that is killed from outside does not mark its file as bad")
+def killed(_: None) -> None:
+    with gallery() as site, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        site.shell("echo 'int main(void) { for (;;); }' | cc -o ffmpeg -x c -")
+        console = Client(site.console_port, holdall.ACCESS_KEY, holdall.SECRET_KEY)
+        for key in ("once", "often"):
+            site.put(key, (SAMPLES / "grey.mp4").read_bytes())
+        for key, number, status in (("once", signal.SIGKILL, 503), ("often", signal.SIGTERM, 503), ("often", signal.SIGKILL, 503),
+                                    ("often", signal.SIGKILL, 400)):
+            reply = pool.submit(console.request, "GET", "/-/thumbnail", {"bucket": "photos", "key": key, "size": "small"})
+            os.kill(site.child("ffmpeg"), number)
+            equal(reply.result()[0], status, f"{key} after {number.name}")
+        (site.folder / "ffmpeg").unlink()
+        equal([bool(site.ask(key)) for key in ("once", "often")], [True, False])
+        site.server.kill()
+        site.server.start()
+        true(site.ask("often"), "the thumbnail after a restart")
 
 
 @check("a long film has a still, wherever its index is, and a picture of that size has none")

@@ -6,6 +6,7 @@ import signal
 
 import dav
 import dav_grants
+import dav_photos
 import dav_rules
 import dav_sync
 from checks import equal
@@ -30,6 +31,12 @@ CHECKS.clear()  # Those of the imported parts.
 @check("shares wait for consent, and homes are handed over")
 def grants(site: Site) -> None:
     for part in (dav_grants.consent, dav_grants.offers_end, dav_grants.blocking, dav_grants.handover, dav_grants.heirs):
+        part(site)
+
+
+@check("the timeline and the galleries of the apps show the readable photos")
+def photos(site: Site) -> None:
+    for part in (dav_photos.dates, dav_photos.changes, dav_photos.permissions, dav_photos.galleries):
         part(site)
 
 

@@ -33,6 +33,11 @@ const TEXTS: [&str; 12] = [
 ];
 
 #[test]
+fn capture() {
+    fuzz("capture", targets::capture::run);
+}
+
+#[test]
 fn certificates() {
     fuzz("certificates", targets::certificates::run);
 }

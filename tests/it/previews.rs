@@ -6,6 +6,7 @@ use holdall_core::crypto::DataKey;
 use holdall_engines::meta::Transaction;
 use holdall_engines::meta::keys::SystemRow;
 use holdall_engines::meta::records::PreviewChunk;
+use holdall_engines::meta::records::StoredCapture;
 use holdall_store::store::Object;
 use holdall_store::store::fixture::Fixture;
 use holdall_store::store::fixture::body;
@@ -109,5 +110,55 @@ async fn a_damaged_row_keeps_no_preview_from_its_deletion() {
         fixture.meta.commit(damage).unwrap();
         previews.sweep(None, false).await.unwrap();
         assert_eq!((previews.bytes().await.unwrap(), chunks(&fixture).len()), (0, 0));
+    }
+}
+
+#[tokio::test]
+async fn a_preview_with_a_changed_byte_counts_as_missing() {
+    let (fixture, version) = with_file().await;
+    let (previews, subject) = (fixture.store.previews(), subject(&version, 0));
+    previews.put(&subject, b"picture", None).await.unwrap();
+    let (row, _) =
+        fixture.meta.scan::<PreviewChunk>(&SystemRow::PreviewChunk.row(), None, 1).unwrap().remove(0);
+    let mut damage = Transaction::new();
+    damage.put(row, &PreviewChunk(b"pixture".to_vec()));
+    fixture.meta.commit(damage).unwrap();
+    assert_eq!(previews.get(&subject).await.unwrap(), None);
+    previews.put(&subject, b"picture", None).await.unwrap();
+    assert_eq!(chunks(&fixture), b"picture");
+}
+
+fn captures(contents: std::ops::Range<u64>) -> Vec<StoredCapture> {
+    contents
+        .map(|content| StoredCapture { content, time: Some(-5), is_local: true, duration: None })
+        .collect()
+}
+
+async fn stored_captures(fixture: &Fixture, bucket: &str) -> Vec<StoredCapture> {
+    fixture.store.captures().get(bucket, [0].into_iter()).await.unwrap()
+}
+
+#[tokio::test]
+async fn capture_dates_are_bounded_and_leave_with_their_content() {
+    let (fixture, _) = with_file().await;
+    fixture.store.captures().add("photos", captures(1..3000), |_| true).await.unwrap();
+    assert_eq!(stored_captures(&fixture, "photos").await.len(), 2048);
+    fixture.store.captures().add("photos", captures(0..2), |content| content < 3).await.unwrap();
+    assert_eq!(stored_captures(&fixture, "photos").await, captures(0..3));
+}
+
+#[tokio::test]
+async fn capture_dates_leave_with_their_bucket_and_recover_from_damage() {
+    let (fixture, _) = with_file().await;
+    let mut damage = Transaction::new();
+    damage.put_empty(SystemRow::Captures.key("photos/00"));
+    fixture.meta.commit(damage).unwrap();
+    let buckets = [("gone", 0), ("photos", 1), ("photos-2", 0), ("removed", 0)];
+    for (bucket, _) in buckets {
+        fixture.store.captures().add(bucket, captures(0..1), |_| true).await.unwrap();
+    }
+    fixture.store.captures().sweep().await.unwrap();
+    for (bucket, left) in buckets {
+        assert_eq!(stored_captures(&fixture, bucket).await.len(), left, "{bucket}");
     }
 }

@@ -15,6 +15,7 @@ use crate::model::BucketKind;
 use crate::model::EXPIRING;
 use crate::model::KEYS;
 use crate::model::SLOTS;
+use crate::photos::check_timeline;
 use crate::plan::Feature;
 use crate::site::Site;
 use crate::time::DAY;
@@ -40,7 +41,7 @@ impl check::ProgressReporter for NoProgress {
 /// Returns the beginning and the length of a body, for messages.
 fn described(body: Option<&Vec<u8>>) -> String {
     body.map_or("nothing".to_owned(), |body| {
-        format!("{} bytes \"{}…\"", body.len(), body[..body.len().min(8)].escape_ascii())
+        format!("{} bytes \"{}…\"", body.len(), body[..body.len().min(44)].escape_ascii())
     })
 }
 
@@ -79,6 +80,7 @@ impl World<'_> {
                     }
                     check_usage(site, bucket)?;
                     self.check_activity(site, bucket)?;
+                    check_timeline(site, &site.client(), bucket, true)?;
                     self.check_rights(site, bucket, role == "primary")
                 };
                 self.time.until(check).map_err(|message| format!("on the {role}, {message}"))?;
@@ -238,6 +240,8 @@ impl World<'_> {
             ensure(if access == Access::None { is_refused(status) } else { status == 200 }, || {
                 format!("{user} gets {status} for a listing of {name}, with the access {access:?}")
             })?;
+            check_timeline(site, &client, bucket, access != Access::None)
+                .map_err(|message| format!("for {user}, {message}"))?;
             // The objects are no pictures. The stored preview says so, but only to those who may read them.
             if let Some(key) =
                 KEYS.into_iter().find(|key| bucket.objects.get(key).is_some_and(|object| !object.is_cold))

@@ -28,6 +28,7 @@ mod harness;
 mod model;
 mod operator;
 mod people;
+mod photos;
 mod plan;
 mod receiver;
 mod scripts;

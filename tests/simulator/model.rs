@@ -3,22 +3,23 @@
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 
+use crate::photos::film_header;
 use crate::step::Write;
 
 /// Number of buckets that can exist at the same time.
 pub const SLOTS: usize = 3;
 
-pub const KEYS: [&str; 5] = ["a", "b", "folder/c", "other/c", "tmp/d"];
+pub const KEYS: [&str; 5] = ["a", "b", "folder/c.mov", "other/c.mov", "tmp/d.mov"];
 
 /// Two folders with one key each.
-pub const FOLDERS: [&str; 2] = ["folder/c", "other/c"];
+pub const FOLDERS: [&str; 2] = ["folder/c.mov", "other/c.mov"];
 
 /// Prefix of the keys that the lifecycle rule of a bucket deletes after a day.
 pub const EXPIRING: &str = "tmp/";
 
 pub const USERS: [&str; 2] = ["ann", "bob"];
 
-/// A body that its number and length determine.
+/// A body that its number and length determine. It begins like a film, unless it is too short.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Piece {
     pub number: usize,
@@ -147,7 +148,11 @@ pub struct Model {
 impl Piece {
     pub fn bytes(self) -> Vec<u8> {
         let word = format!("{} ", self.number);
-        word.repeat(self.length / word.len() + 1).as_bytes()[..self.length].to_vec()
+        let mut bytes =
+            Some(film_header(self.number)).filter(|header| header.len() < self.length).unwrap_or_default();
+        bytes.extend_from_slice(word.repeat(self.length / word.len() + 1).as_bytes());
+        bytes.truncate(self.length);
+        bytes
     }
 }
 

@@ -55,6 +55,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
     ("image", &["thumbnail/"]),
     ("zune_jpeg", &["thumbnail/jpeg.rs"]),
     ("moxcms", &["thumbnail/"]),
+    ("exif", &["thumbnail/capture/photo.rs"]),
     ("landlock", &["sys/os/sandbox.rs"]),
     ("seccompiler", &["sys/os/sandbox.rs"]),
     ("mail_send", &["client/smtp.rs"]),

@@ -4,6 +4,7 @@
 //! `tests/fuzz/main.rs` includes this file and runs the targets on a stable compiler. The programs in `fuzz_targets/` run
 //! them with cargo-fuzz.
 
+pub mod capture;
 pub mod certificates;
 pub mod chunks;
 pub mod documents;

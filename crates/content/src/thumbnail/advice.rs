@@ -58,7 +58,10 @@ fn explained(error: &ThumbnailError, software: &str, size: ThumbnailSize) -> Str
         ThumbnailError::BadFile => {
             format!("a sample fails; install {software} below /usr, with a decoder for HEVC")
         }
-        ThumbnailError::Exhausted | ThumbnailError::Storage(_) | ThumbnailError::Process(_) => {
+        ThumbnailError::Exhausted
+        | ThumbnailError::Killed
+        | ThumbnailError::Storage(_)
+        | ThumbnailError::Process(_) => {
             format!("the child process fails: {error}")
         }
     }

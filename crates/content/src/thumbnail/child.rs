@@ -5,6 +5,7 @@ use std::os::unix::process::ExitStatusExt as _;
 use std::process::Child;
 use std::sync::OnceLock;
 use std::time::Duration;
+use std::time::Instant;
 
 use bytes::Bytes;
 use futures_util::Stream;
@@ -34,7 +35,7 @@ use crate::sys::timer;
 pub const SUBCOMMAND: &str = "thumbnail-child";
 
 /// Time for reading the file, and again for making its thumbnail.
-const TIME_MAX: Duration = Duration::from_secs(60);
+pub(super) const TIME_MAX: Duration = Duration::from_secs(60);
 
 /// Largest answer of a child in bytes.
 const ANSWER_BYTES_MAX: u64 = 32 << 20;
@@ -42,8 +43,17 @@ const ANSWER_BYTES_MAX: u64 = 32 << 20;
 /// Time between two measurements of a scratch directory.
 const WATCH_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The number of SIGTERM, which a service manager sends to all processes of a server that it stops.
-const TERMINATION: i32 = 15;
+/// SIGHUP, SIGINT, SIGQUIT and SIGTERM, which only an operator or a service manager sends.
+const STOP_SIGNALS: [i32; 4] = [1, 2, 3, 15];
+
+/// SIGKILL, which the kernel also sends at the limit of CPU time.
+const KILL_SIGNAL: i32 = 9;
+
+/// Exit status of ffmpeg after it has caught a signal.
+const SIGNALLED_STATUS: i32 = 255;
+
+/// Longest wait for the exit of a child that has closed its output.
+const EXIT_WAIT: Duration = Duration::from_secs(2);
 
 /// Memory of the machine in bytes.
 static MACHINE_BYTES: OnceLock<u64> = OnceLock::new();
@@ -55,6 +65,8 @@ pub enum Rendering {
     BadFile,
     /// This server lacks a program, the sandbox or resources. Another server, or this one after a restart, may succeed.
     Unsupported,
+    /// A child was killed from outside, which says nothing about its file.
+    Killed,
 }
 
 /// A reason why there is no thumbnail.
@@ -64,6 +76,8 @@ pub(super) enum ThumbnailError {
     BadFile,
     #[error("it has run out of time or of temporary space")]
     Exhausted,
+    #[error("its process was killed")]
+    Killed,
     #[error("no directory can be created in {parent}: {0}", parent = scratch::PARENT)]
     NoScratch(io::Error),
     #[error("the program {0} is not installed")]
@@ -77,36 +91,48 @@ pub(super) enum ThumbnailError {
 }
 
 /// A child that ends when the request ends.
-struct RunningChild(Child);
+pub(super) struct RunningChild {
+    child: Child,
+    /// The earliest time at which one thread can have used up the CPU time.
+    cpu_end: Instant,
+}
 
 impl RunningChild {
-    /// Ends the child. Fails if a stop of the server has ended it before, which says nothing about its file.
-    fn finish(&mut self) -> io::Result<()> {
-        self.0.kill()?;
-        if self.0.wait()?.signal() == Some(TERMINATION) {
-            Err(io::ErrorKind::Interrupted.into())
-        } else {
-            Ok(())
+    /// Fails if a child that has closed its output was killed from outside.
+    pub(super) async fn check_not_killed(&mut self) -> Result<(), ThumbnailError> {
+        let closed = timer::now();
+        while self.child.try_wait()?.is_none() && timer::since(closed) < EXIT_WAIT {
+            timer::sleep(Duration::from_millis(1)).await;
         }
+        let is_killed = self.child.try_wait()?.is_some_and(|status| match status.signal() {
+            Some(KILL_SIGNAL) => closed < self.cpu_end,
+            Some(signal) => STOP_SIGNALS.contains(&signal),
+            None => status.code() == Some(SIGNALLED_STATUS),
+        });
+        if is_killed { Err(ThumbnailError::Killed) } else { Ok(()) }
     }
 }
 
 impl Drop for RunningChild {
     fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
+        let _ = self.child.kill();
+        let _ = self.child.wait();
     }
 }
 
 /// A child with its standard output.
-struct AnsweringChild {
-    process: RunningChild,
-    output: BufReader<pipe::Receiver>,
+pub(super) struct AnsweringChild {
+    pub(super) process: RunningChild,
+    pub(super) output: BufReader<pipe::Receiver>,
 }
 
 /// Allows thumbnails, with a quarter of the machine's memory for all children. The running program must have [`SUBCOMMAND`].
 pub fn enable(machine_memory_bytes: u64) {
     MACHINE_BYTES.get_or_init(|| machine_memory_bytes);
+}
+
+pub(super) fn is_enabled() -> bool {
+    MACHINE_BYTES.get().is_some()
 }
 
 /// Returns how many thumbnails can be made at the same time. On a small machine, one photo or film needs the whole quarter.
@@ -138,6 +164,7 @@ pub async fn run<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     {
         Ok(content) => Ok(Rendering::Made(content)),
         Err(ThumbnailError::BadFile) => Ok(Rendering::BadFile),
+        Err(ThumbnailError::Killed) => Ok(Rendering::Killed),
         Err(ThumbnailError::Exhausted | ThumbnailError::NoProgram(_)) => Ok(Rendering::Unsupported),
         Err(error @ (ThumbnailError::NoSandbox(_) | ThumbnailError::NoScratch(_))) => {
             static WARNING: std::sync::Once = std::sync::Once::new();
@@ -241,23 +268,33 @@ async fn send(
     Ok(())
 }
 
-/// Returns a child that waits for its file, and its standard input.
-async fn start(task: &ThumbnailTask) -> Result<(AnsweringChild, pipe::Sender), ThumbnailError> {
-    let mut process = RunningChild(confine::start_child(SUBCOMMAND)?);
-    let pipes = process.0.stdin.take().zip(process.0.stdout.take());
+/// Starts a child, and sends it its first line. Returns it with its standard input.
+pub(super) async fn spawn(line: &str, cpu_seconds: u64) -> io::Result<(AnsweringChild, pipe::Sender)> {
+    // The kernel counts CPU time in ticks, so the limit can come a little early.
+    let cpu_end = timer::now() + Duration::from_secs(cpu_seconds - 1);
+    let mut process = RunningChild { child: confine::start_child(SUBCOMMAND)?, cpu_end };
+    let pipes = process.child.stdin.take().zip(process.child.stdout.take());
     let (input, output) = pipes.ok_or(io::Error::from(io::ErrorKind::BrokenPipe))?;
     let mut input = pipe::Sender::from_owned_fd(input.into())?;
-    let mut output = BufReader::new(pipe::Receiver::from_owned_fd(output.into())?);
-    input.write_all((serde_json::to_string(task).map_err(io::Error::from)? + "\n").as_bytes()).await?;
+    let output = BufReader::new(pipe::Receiver::from_owned_fd(output.into())?);
+    input.write_all(line.as_bytes()).await?;
+    Ok((AnsweringChild { process, output }, input))
+}
+
+/// Returns a child that waits for its file, and its standard input.
+async fn start(task: &ThumbnailTask) -> Result<(AnsweringChild, pipe::Sender), ThumbnailError> {
+    let line = serde_json::to_string(task).map_err(io::Error::from)? + "\n";
+    let (mut child, input) = spawn(&line, task.cpu_seconds()).await?;
     if task.program.is_some() {
         // A filter of the service manager can kill the child for its attempt.
-        let line = (&mut output).lines().next_line().await?;
+        let line = (&mut child.output).lines().next_line().await?;
         let refusal = line.unwrap_or_else(|| "the attempt to create one has ended the process".to_owned());
         if !refusal.is_empty() {
+            child.process.check_not_killed().await?;
             return Err(ThumbnailError::NoSandbox(refusal));
         }
     }
-    Ok((AnsweringChild { process, output }, input))
+    Ok((child, input))
 }
 
 /// Waits for the thumbnail. The picture of a program goes through a second child, so only its pixels can reach a client.
@@ -265,14 +302,17 @@ async fn answer(mut child: AnsweringChild, task: ThumbnailTask) -> Result<Vec<u8
     let is_document = task.size == ThumbnailSize::Document;
     if task.program.is_some() && !is_document {
         let (second, mut input) = start(&ThumbnailTask { file_bytes: 0, program: None, ..task }).await?;
-        tokio::io::copy_buf(&mut (&mut child.output).take(CONVERTED_BYTES_MAX), &mut input).await?;
-        child.process.finish()?;
+        tokio::io::copy_buf(&mut child.output.take(CONVERTED_BYTES_MAX), &mut input).await?;
+        child.process.check_not_killed().await?;
         child = second;
     }
     let mut content = Vec::new();
-    (&mut child.output).take(ANSWER_BYTES_MAX).read_to_end(&mut content).await?;
-    child.process.finish()?;
+    child.output.take(ANSWER_BYTES_MAX).read_to_end(&mut content).await?;
     // A child that has died at a limit has not written the marker at the end.
     let end: &[u8] = if is_document { b"%%EOF" } else { &[0xff, 0xd9] };
-    content.trim_ascii_end().ends_with(end).then_some(content).ok_or(ThumbnailError::BadFile)
+    if content.trim_ascii_end().ends_with(end) {
+        return Ok(content);
+    }
+    child.process.check_not_killed().await?;
+    Err(ThumbnailError::BadFile)
 }

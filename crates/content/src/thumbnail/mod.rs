@@ -6,6 +6,7 @@
 //! For a document, the child loads LibreOffice in the sandbox, and answers with the PDF.
 
 mod advice;
+pub mod capture;
 pub mod child;
 mod colour;
 mod jpeg;
@@ -52,7 +53,16 @@ impl ThumbnailSize {
 
 /// Returns whether a name is that of a picture or film of a format that can have a thumbnail.
 pub fn is_picture_name(name: &str) -> bool {
-    let mut known = "avif bmp gif heic heif jpeg jpg m4v mkv mov mp4 png tif tiff webm webp".split(' ');
+    has_extension(name, &["jpg", "heic", "jpeg", "png", "avif", "bmp", "gif", "heif", "tif", "tiff", "webp"])
+        || is_film_name(name)
+}
+
+/// Returns whether a name is that of such a film.
+pub fn is_film_name(name: &str) -> bool {
+    has_extension(name, &["mov", "mp4", "m4v", "mkv", "webm"])
+}
+
+fn has_extension(name: &str, known: &[&str]) -> bool {
     name.rsplit_once('.')
-        .is_some_and(|(_, extension)| known.any(|known| known.eq_ignore_ascii_case(extension)))
+        .is_some_and(|(_, extension)| known.iter().any(|known| known.eq_ignore_ascii_case(extension)))
 }

@@ -14,6 +14,7 @@ use serde::Serialize;
 
 use super::FILE_BYTES_MAX;
 use super::ThumbnailSize;
+use super::capture;
 use super::program::Converter;
 use super::render::render;
 use crate::sys::confine;
@@ -66,6 +67,11 @@ impl ThumbnailTask {
         self.memory_bytes / 4
     }
 
+    /// Returns the limit of the child's CPU time.
+    pub(super) const fn cpu_seconds(&self) -> u64 {
+        if self.scratch.is_some() { DOCUMENT_CPU_SECONDS } else { CPU_SECONDS }
+    }
+
     /// Returns the number of bytes that the child gets.
     pub(super) fn input_bytes(&self) -> u64 {
         self.file_bytes - (self.gap().end - self.gap().start)
@@ -76,6 +82,9 @@ impl ThumbnailTask {
 pub fn serve(mut output: impl Write) -> io::Result<()> {
     let (mut input, mut line) = (io::stdin().lock(), String::new());
     input.read_line(&mut line)?;
+    if line == capture::GREETING {
+        return capture::serve(input, output);
+    }
     let task: ThumbnailTask = serde_json::from_str(&line)?;
     let mut input = input.take(CONVERTED_BYTES_MAX);
     if let Some((converter, path)) = &task.program {

@@ -57,6 +57,8 @@ pub(super) async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<
         ("GET", "places") => reply(&files.places().await?),
         ("POST", "list") => reply(&files.list(&call.document()?).await?),
         ("POST", "search") => reply(&files.search(&call.document()?).await?),
+        ("POST", "timeline") => reply(&Box::pin(files.timeline(&call.document()?)).await?),
+        ("POST", "capture-dates") => reply(&Box::pin(files.read_capture_dates(&call.document()?)).await?),
         ("POST", "move") => change(call, &files, FileTaskKind::Move).await?,
         ("POST", "copy") => change(call, &files, FileTaskKind::Copy).await?,
         ("POST", "delete") => change(call, &files, FileTaskKind::Delete).await?,

@@ -1,4 +1,5 @@
-//! Deletes the stored previews of files that are gone, and those that have expired or exceed the size limit.
+//! Deletes the stored previews of files that are gone, and those that have expired or exceed the size limit. It also deletes
+//! the capture dates of deleted buckets.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -41,6 +42,7 @@ impl PreviewJob {
             return Ok(Step::Busy);
         }
         self.reset();
+        self.store.captures().sweep().await?;
         Ok(Step::Idle)
     }
 }

@@ -76,6 +76,13 @@ impl Folders<'_> {
         }))
     }
 
+    /// Returns a text that changes with everything below a folder of a home or team folder, or `None` on a standby.
+    pub async fn folder_state(self, bucket: &Bucket, folder: &str) -> Result<Option<String>, Error> {
+        let Some(epoch) = self.folder_epoch(&bucket.name).await? else { return Ok(None) };
+        let version = self.folder_version(bucket.id, folder).await?;
+        Ok(Some(format!("{}/{}/{version}", epoch.of_versions, epoch.of_ids)))
+    }
+
     /// Returns a number that changes with each restore of a bucket.
     async fn last_restore(self, bucket: &str) -> Result<u64, Error> {
         Ok(self.store.metadata.get::<Empty>(&files::restored(bucket)).await?.map_or(0, |row| row.revision))

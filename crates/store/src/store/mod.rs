@@ -24,6 +24,7 @@ pub(crate) mod blobs;
 mod bucket_cache;
 pub mod bucket_index;
 mod buckets;
+pub mod captures;
 pub mod certificates;
 pub(crate) mod change;
 mod charges;

@@ -31,7 +31,7 @@ use crate::meta::records::StoredPreview;
 const TOTAL_BYTES_MAX: u64 = 2 << 30;
 
 /// Largest stored preview in bytes. Other commits wait while it is written.
-const PREVIEW_BYTES_MAX: usize = 4 << 20;
+pub const PREVIEW_BYTES_MAX: usize = 4 << 20;
 
 /// Size of a chunk in bytes: that of the largest inline body.
 const CHUNK_BYTES: usize = 64 << 10;
@@ -88,7 +88,7 @@ impl PreviewStore<'_> {
         Self { bytes_max, ..self }
     }
 
-    /// Returns a preview, if it is stored. An empty one means that the file has none.
+    /// Returns a preview, if it is stored and intact. An empty one means that the file has none.
     pub async fn get(self, subject: &PreviewSubject<'_>) -> Result<Option<Vec<u8>>, Error> {
         let row = SystemRow::Preview.key(subject.id());
         let Some(preview) = self.store.metadata.get::<StoredPreview>(&row).await? else { return Ok(None) };
@@ -102,6 +102,10 @@ impl PreviewStore<'_> {
             // A sweep has deleted it meanwhile.
             let Some(chunk) = chunk else { return Ok(None) };
             content.extend(chunk.record.0);
+        }
+        if crc32fast::hash(&content) != preview.record.checksum {
+            tracing::warn!(row = %row.describe(), "a stored preview is damaged, and is made again");
+            return Ok(None);
         }
         Ok(match subject.data_key {
             Some(key) => decrypted(content, &key.body_key(&preview.record.salt)),
@@ -131,6 +135,7 @@ impl PreviewStore<'_> {
             fingerprint: fingerprint(&subject.version.record),
             bytes: content.len() as u32,
             salt,
+            checksum: crc32fast::hash(&content),
             expires: lifetime.map(|lifetime| self.store.now().plus(lifetime)),
         };
         let row = SystemRow::Preview.key(subject.id());

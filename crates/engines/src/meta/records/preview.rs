@@ -1,4 +1,4 @@
-//! Records of stored previews.
+//! Records of stored previews and capture dates.
 
 use serde::Deserialize;
 use serde::Serialize;
@@ -20,6 +20,8 @@ pub struct StoredPreview {
     pub salt: [u8; 16],
     /// `None` if it stays as long as its version.
     pub expires: Option<Timestamp>,
+    /// CRC-32 of all chunks.
+    pub checksum: u32,
 }
 
 impl Record for StoredPreview {}
@@ -35,3 +37,22 @@ impl Record for PreviewChunk {}
 pub struct PreviewTotal(pub u64);
 
 impl Record for PreviewTotal {}
+
+/// The capture date of a photo or film, and the duration of a film.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StoredCapture {
+    /// Digest of the ETag and the size of the file.
+    pub content: u64,
+    /// Seconds since 1970.
+    pub time: Option<i64>,
+    /// `true` if `time` is the local time of the camera, and `false` for UTC.
+    pub is_local: bool,
+    /// Duration in milliseconds.
+    pub duration: Option<u32>,
+}
+
+/// The captures in a bucket whose digests have the same first 8 bits. The last ones to be read come first.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CaptureShard(pub Vec<StoredCapture>);
+
+impl Record for CaptureShard {}

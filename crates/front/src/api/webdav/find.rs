@@ -37,7 +37,7 @@ const LAST_DATE_FOR_SYNC: Timestamp = Timestamp::from_secs(0xFFFF_FFFE);
 
 /// Namespaces of the properties of sync clients.
 const OWNCLOUD: &str = "http://owncloud.org/ns";
-const NEXTCLOUD: &str = "http://nextcloud.org/ns";
+pub(super) const NEXTCLOUD: &str = "http://nextcloud.org/ns";
 
 pub(super) const START: &str =
     r#"<d:multistatus xmlns:d="DAV:" xmlns:oc="http://owncloud.org/ns" xmlns:nc="http://nextcloud.org/ns">"#;
@@ -105,7 +105,7 @@ struct EntryWriter {
 impl EntryWriter {
     fn write(&self, out: &mut String, entry: &DriveEntry) {
         let mut href = self.href.clone();
-        href.extend((!entry.name.is_empty()).then(|| format!("/{}", encoded(&entry.name))));
+        href.extend(entry.name.split_terminator('/').map(|name| format!("/{}", encoded(name))));
         href.extend(entry.is_folder.then_some('/'));
         let (mut found, mut missing) = (String::new(), String::new());
         let shown = |value| if self.wants_values { value } else { String::new() };
@@ -235,25 +235,26 @@ impl DavCall<'_, '_> {
         let _turn = self.admitted.reserve_listing().await?;
         let (entry, listing) = self.drive.list(&self.at).await?;
         // Sync clients take the first entry for the folder itself.
-        let mut reply = ListingReply {
-            writer,
-            page: [entry].into(),
-            listing: Some(listing),
-            piece: [XML_START, START].concat(),
+        send(writer, Some(entry), listing).await
+    }
+
+    /// Answers a search below the folder `href`.
+    pub(super) async fn reply_with_results(
+        &self,
+        names: Vec<XmlName>,
+        href: String,
+        results: DriveListing,
+    ) -> Result<Reply, Error> {
+        let writer = EntryWriter {
+            named: names.iter().map(|name| (name.clone(), live(name))).collect(),
+            wants_all: false,
+            wants_values: true,
+            href,
+            is_sync: true,
+            now: self.drive.now(),
+            fingerprint: self.fingerprint.to_owned(),
         };
-        reply.fill().await?;
-        if reply.listing.is_none() {
-            return Ok(xml(StatusCode::MULTI_STATUS, reply.piece));
-        }
-        let pieces = stream::try_unfold(reply, async |mut reply| {
-            reply.fill().await?;
-            let piece = Bytes::from(std::mem::take(&mut reply.piece));
-            Ok((!piece.is_empty()).then_some((piece, reply)))
-        });
-        Ok(Reply {
-            body: ReplyBody::Stream(None, Box::pin(pieces)),
-            ..xml(StatusCode::MULTI_STATUS, String::new())
-        })
+        send(writer, None, results).await
     }
 
     /// Answers with a folder and the entries in it, which are all known.
@@ -286,6 +287,28 @@ impl DavCall<'_, '_> {
         )
         .await
     }
+}
+
+async fn send(writer: EntryWriter, first: Option<DriveEntry>, listing: DriveListing) -> Result<Reply, Error> {
+    let mut reply = ListingReply {
+        writer,
+        page: first.into_iter().collect(),
+        listing: Some(listing),
+        piece: [XML_START, START].concat(),
+    };
+    reply.fill().await?;
+    if reply.listing.is_none() {
+        return Ok(xml(StatusCode::MULTI_STATUS, reply.piece));
+    }
+    let pieces = stream::try_unfold(reply, async |mut reply| {
+        reply.fill().await?;
+        let piece = Bytes::from(std::mem::take(&mut reply.piece));
+        Ok((!piece.is_empty()).then_some((piece, reply)))
+    });
+    Ok(Reply {
+        body: ReplyBody::Stream(None, Box::pin(pieces)),
+        ..xml(StatusCode::MULTI_STATUS, String::new())
+    })
 }
 
 fn whole(writer: &EntryWriter, entries: &[DriveEntry]) -> Reply {

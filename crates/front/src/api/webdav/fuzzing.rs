@@ -4,6 +4,7 @@ use super::conditions;
 use super::patch;
 use super::previews;
 use super::route::DavRoute;
+use super::search::BasicSearch;
 use crate::gateway::query::Query;
 use crate::s3::xml::namespaced;
 use crate::s3::xml::namespaced::XmlTree;
@@ -14,13 +15,21 @@ pub fn run(input: &[u8]) -> bool {
     path(text)
         | preview(text).is_some()
         | conditions::lists(text).is_ok()
-        | namespaced::parse(input).inspect(properties).is_ok()
+        | namespaced::parse(input).inspect(properties).inspect(search).is_ok()
 }
 
 fn preview(text: &str) -> Option<DavRoute> {
     let (path, query) = text.split_once('?').unwrap_or((text, ""));
     let route = previews::route(DavRoute::parse(path).ok()?.0, &Query::parse(query).ok()?, "");
     route.ok().filter(|route| matches!(route, DavRoute::Preview(..)))
+}
+
+/// The scope of a search is a path of the drive.
+fn search(document: &XmlTree) {
+    if let Ok(parsed) = BasicSearch::parse(document) {
+        assert!(path(&parsed.href), "{}", parsed.href);
+        parsed.search.filter.matches("image/é", 1);
+    }
 }
 
 /// A path of the drive never leaves it, and the form in replies names the same path.

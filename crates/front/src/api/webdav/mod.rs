@@ -4,6 +4,7 @@
 //!   /dav/…                              the drive of the caller
 //!   /remote.php/dav/files/USER/…        the same for sync clients, also at /remote.php/webdav/
 //!   /remote.php/dav/uploads/USER/…      their uploads in chunks
+//!   /remote.php/dav                     the search of their galleries (`search`)
 //!   /status.php, /ocs/…, /index.php/…   their facts about the server, and their sign-in (`sync_clients`)
 //!   /index.php/core/preview             their thumbnails (`previews`)
 //! ```
@@ -25,6 +26,7 @@ mod lock;
 mod patch;
 mod previews;
 mod route;
+mod search;
 mod sync_clients;
 
 use std::sync::Arc;
@@ -165,7 +167,7 @@ impl FrontEnd for WebDav {
         body.sent_by(&admitted);
         let answered = admitted.call(request.method, async |service, context| {
             if request.method == "OPTIONS" {
-                return Ok(options());
+                return Ok(options(matches!(&parsed, Ok((DavRoute::Top, href)) if !href.is_empty())));
             }
             let (route, href) = parsed.clone()?;
             let Some(at) = at else {
@@ -188,6 +190,7 @@ impl FrontEnd for WebDav {
                 DavRoute::Chunks(id, name) => Box::pin(call.chunks(id, name.as_deref(), body)).await,
                 DavRoute::Preview(_, size) => Box::pin(call.preview((service, &context), *size)).await,
                 DavRoute::Top if request.method == "PROPFIND" => Box::pin(call.find_top(body)).await,
+                DavRoute::Top if request.method == "SEARCH" => Box::pin(call.search(body)).await,
                 _ => Box::pin(sync_clients::signed_in(&call, (service, &context), &route)).await,
             }
         });
@@ -244,10 +247,11 @@ fn operation(method: &str) -> Option<Operation> {
     })
 }
 
-fn options() -> Reply {
+fn options(has_search: bool) -> Reply {
     let mut reply = Reply::empty(StatusCode::OK);
     reply.set("dav", "1, 2");
-    reply.set("allow", METHODS);
+    reply.set("allow", &[METHODS, if has_search { ", SEARCH" } else { "" }].concat());
+    reply.set_optional("dasl", has_search.then_some("<DAV:basicsearch>"));
     // Office opens files read-only without it.
     reply.set("ms-author-via", "DAV");
     reply

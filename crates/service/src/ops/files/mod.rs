@@ -15,6 +15,7 @@ pub mod list;
 pub mod names;
 mod net_disk;
 mod notices;
+mod photos;
 pub(crate) mod places;
 mod restore_guard;
 pub mod search;

@@ -25,10 +25,10 @@ use crate::store::sharing::is_folder;
 const RESULTS_MAX: usize = 200;
 
 /// Rows that a search reads.
-const ROWS_MAX: usize = 2_000_000;
+pub(super) const ROWS_MAX: usize = 2_000_000;
 
 /// Rows that are read at once.
-const ROWS: usize = 2000;
+pub(super) const ROWS: usize = 2000;
 
 /// Words of a search, and extensions of its filter.
 const TERMS_MAX: usize = 100;

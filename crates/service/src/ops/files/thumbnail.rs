@@ -2,10 +2,13 @@
 //! It comes from memory, from the store, or from a child process. The store is a cache, so its failures fail no request.
 
 use std::borrow::Cow;
+use std::fmt::Display;
 use std::time::Duration;
+use std::time::Instant;
 
 use bytes::Bytes;
 use futures_util::stream;
+use parking_lot::Mutex;
 use quick_cache::Weighter;
 use quick_cache::sync::Cache;
 
@@ -14,6 +17,7 @@ use super::FileAccess;
 use super::check_requester_pays;
 use super::invalid;
 use super::object_key;
+use super::photos::library::PhotoLibraries;
 use crate::base::VersionId;
 use crate::ops::Error;
 use crate::ops::OperationRequest;
@@ -23,10 +27,12 @@ use crate::ops::object::ObjectRef;
 use crate::ops::object::readable::ReadableVersion;
 use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
+use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::s3::operation::Operation;
 use crate::store::budget::Budget;
 use crate::store::budget::BudgetLimits;
+use crate::store::previews::PREVIEW_BYTES_MAX;
 use crate::store::previews::PreviewSubject;
 use crate::sys::timer;
 use crate::thumbnail::ThumbnailSize;
@@ -51,6 +57,12 @@ const COMMIT_WAIT: Duration = Duration::from_secs(2);
 /// Files whose numbers the server remembers: some screens of a gallery for each of many people.
 const NUMBERED_FILES: usize = 20_000;
 
+/// Time between two warnings about previews that cannot be stored. One screen of a gallery would cause a hundred.
+const WARNING_PAUSE: Duration = Duration::from_secs(60);
+
+/// Killed children after which a file is not tried again until a restart. It may be the reason why the kernel lacks memory.
+const KILLS_MAX: u8 = 3;
+
 /// State of the thumbnails of a server.
 pub(in crate::ops) struct Thumbnails {
     /// Thumbnails by their ids. An empty one stands for a failure that is not stored.
@@ -58,6 +70,10 @@ pub(in crate::ops) struct Thumbnails {
     children: Budget,
     /// Bucket and key of a file, by a caller and the number that sync clients know it by.
     pub(super) numbered: Cache<(String, u64), (String, String)>,
+    pub(super) libraries: PhotoLibraries,
+    /// Numbers of killed children, by the ids of their thumbnails.
+    kills: Cache<String, u8>,
+    last_warning: Mutex<Option<Instant>>,
 }
 
 #[derive(Clone)]
@@ -74,6 +90,9 @@ impl Thumbnails {
         Self {
             cache: Cache::with_weighter(2000, CACHE_BYTES, ThumbnailWeight),
             numbered: Cache::new(NUMBERED_FILES),
+            libraries: PhotoLibraries::new(),
+            kills: Cache::new(1000),
+            last_warning: Mutex::new(None),
             children: Budget::new(BudgetLimits {
                 total: child::at_once(),
                 share: child::at_once(),
@@ -82,6 +101,23 @@ impl Thumbnails {
                 refusal: "Too many thumbnails are being made. Try again.",
             }),
         }
+    }
+
+    /// Warns that a preview or a batch of capture dates was not stored.
+    pub(super) fn report_unstored(&self, error: &dyn Display) {
+        let mut last = self.last_warning.lock();
+        if last.is_none_or(|last| timer::since(last) >= WARNING_PAUSE) {
+            *last = Some(timer::now());
+            tracing::warn!(%error, "previews or capture dates cannot be stored, so they are computed repeatedly");
+        }
+    }
+
+    /// Counts a killed child. Returns whether the client should try again.
+    fn note_kill(&self, id: String) -> bool {
+        let kills = self.kills.get(&id).unwrap_or(0).saturating_add(1);
+        tracing::warn!(kills, "the process for a preview was killed; the machine may lack memory");
+        self.kills.insert(id, kills);
+        kills < KILLS_MAX
     }
 }
 
@@ -112,7 +148,8 @@ impl Service {
         context: &RequestContext<'_>,
         request: &ThumbnailRequest<'_>,
     ) -> Result<(String, Option<Bytes>), Error> {
-        let file = Box::pin(self.readable_file(context, request)).await?;
+        let file =
+            Box::pin(self.readable_file(context, &request.bucket, request.key, request.version)).await?;
         let variant = format!("{RENDERING} {:?}", request.size);
         let subject = PreviewSubject { version: &file.version, data_key: file.data_key.as_ref(), variant };
         let tag = format!("\"{}\"", subject.id());
@@ -172,7 +209,10 @@ impl Service {
             Rendering::BadFile => (self.store_thumbnail(subject, &[], Some(BAD_FILE_TIME)).await, Vec::new()),
             // Only a person who opens a document asks for it, and can try again when the server is less busy.
             Rendering::Unsupported if size == ThumbnailSize::Document => return Ok(Bytes::new()),
-            Rendering::Unsupported => (false, Vec::new()),
+            Rendering::Killed if self.thumbnails.note_kill(subject.id()) => {
+                return Err(Error::new(ErrorCode::ServiceUnavailable));
+            }
+            Rendering::Unsupported | Rendering::Killed => (false, Vec::new()),
         };
         let content = Bytes::from(content.into_boxed_slice());
         if !is_stored && (is_small || content.is_empty()) {
@@ -181,7 +221,7 @@ impl Service {
         Ok(content)
     }
 
-    /// Returns whether the thumbnail was stored. The health of the metadata is reported elsewhere.
+    /// Returns whether the thumbnail was stored.
     async fn store_thumbnail(
         &self,
         subject: &PreviewSubject<'_>,
@@ -189,28 +229,36 @@ impl Service {
         lifetime: Option<Duration>,
     ) -> bool {
         let stored = timer::timeout(COMMIT_WAIT, self.store.previews().put(subject, content, lifetime)).await;
-        if let Ok(Err(error)) = &stored {
-            tracing::debug!(%error, "a preview was not stored");
+        match &stored {
+            Ok(Ok(false)) if content.len() <= PREVIEW_BYTES_MAX => {
+                self.thumbnails
+                    .report_unstored(&"the previews have reached their size limit, or the disk is full");
+            }
+            Ok(Ok(_)) => {}
+            Ok(Err(error)) => self.thumbnails.report_unstored(error),
+            Err(_) => self.thumbnails.report_unstored(&"the commit has timed out"),
         }
         matches!(stored, Ok(Ok(true)))
     }
 
     /// Authorizes the read of the file.
-    async fn readable_file(
+    pub(super) async fn readable_file(
         &self,
         context: &RequestContext<'_>,
-        request: &ThumbnailRequest<'_>,
+        bucket: &BucketName,
+        key: &str,
+        version: ShownVersion<'_>,
     ) -> Result<ReadableVersion, Error> {
-        let version = match request.version {
+        let version = match version {
             ShownVersion::Object(version) => version,
             ShownVersion::Earlier(id) => {
-                let (files, file) = (self.files(context).await?, (request.bucket.as_str(), request.key));
+                let (files, file) = (self.files(context).await?, (bucket.as_str(), key));
                 return Box::pin(files.with_version(file, id, async |_, version| Ok(version))).await;
             }
         };
-        let name = ObjectRef { bucket: request.bucket.clone(), key: object_key(request.key)?, version };
+        let name = ObjectRef { bucket: bucket.clone(), key: object_key(key)?, version };
         let id = version.map(|version| version.to_string());
-        let access = FileAccess::Object(Operation::GetObject, request.key);
+        let access = FileAccess::Object(Operation::GetObject, key);
         let values = VersionValues { plain: AccessValues { request: context.request, access }, id };
         let context = RequestContext { request: &values, operation: Operation::GetObject.name(), ..*context };
         let buckets = self.request_buckets_for(&name.bucket, &name.key, true).await?;

@@ -1,5 +1,7 @@
 //! The steps of GetObject in two halves, for callers that may not need the content, or that read a version in the trash.
 
+use std::future::poll_fn;
+use std::ops::Range;
 use std::sync::Arc;
 
 use super::ObjectInfo;
@@ -45,6 +47,17 @@ impl ReadableVersion {
     pub(in crate::ops) async fn open(&self, store: &Store, offset: u64) -> Result<ObjectReader, Error> {
         let range = offset..self.version.record.head.size;
         Ok(store.blobs().open_for_reply(&self.bucket, &self.version, range, self.data_key.as_ref()).await?)
+    }
+
+    /// Reads a short range into memory.
+    pub(in crate::ops) async fn read(&self, store: &Store, range: Range<u64>) -> Result<Vec<u8>, Error> {
+        let mut reader =
+            store.blobs().open_for_reply(&self.bucket, &self.version, range, self.data_key.as_ref()).await?;
+        let mut content = Vec::new();
+        while let Some(bytes) = poll_fn(|task| reader.poll_next(task)).await {
+            content.extend_from_slice(&bytes?);
+        }
+        Ok(content)
     }
 
     /// Returns what GetObject would.

@@ -77,6 +77,7 @@ system_rows! {
     Preview             "viewer/preview/"          StoredPreview     Deployment   Nothing Local   Local   Local   Stays  No    [];
     PreviewChunk        "viewer/chunk/"            PreviewChunk      Deployment   Nothing Local   Local   Local   Stays  No    [];
     PreviewTotal        "viewer/total"             PreviewTotal      Deployment   Nothing Local   Local   Local   Stays  No    [];
+    Captures            "viewer/captures/"         CaptureShard      Deployment   Nothing Local   Local   Local   Stays  No    [];
 
     // Events and replication.
     EventTarget         "event-target/"            AddedEventTarget  Deployment   Nothing Copied  Copied  Copied  Goes   Setup [];

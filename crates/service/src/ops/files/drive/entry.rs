@@ -36,7 +36,7 @@ use crate::store::records::DriveLock;
 /// A file or folder of a drive.
 #[derive(Default)]
 pub struct DriveEntry {
-    /// Empty for the entry that a call names.
+    /// Empty for the entry that a call names, and a path for the result of a search.
     pub name: String,
     /// That of a folder stays when it moves.
     pub id: String,
@@ -241,7 +241,7 @@ impl Drive<'_> {
         Ok(entries)
     }
 
-    async fn stored_entry(
+    pub(super) async fn stored_entry(
         &self,
         path: &BucketPath,
         is_sync: bool,

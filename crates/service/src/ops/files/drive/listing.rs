@@ -13,6 +13,7 @@ use crate::ops::Error;
 use crate::ops::files::FileAccess;
 use crate::ops::files::names;
 use crate::store::Object;
+use crate::store::budget::BudgetUnits;
 
 /// Most and fewest rows that are read at once. Rows inside a subfolder are read in vain, so the number adapts.
 const ROWS: (usize, usize) = (256, 8);
@@ -32,6 +33,8 @@ pub struct DriveListing {
     rows: usize,
     subfolder: String,
     undecided: UndecidedFiles<Object>,
+    /// Bounds the number of searches whose results are in memory.
+    _turn: Option<BudgetUnits>,
 }
 
 /// Files that a folder of the same name may still hide. Other keys can come between the two: `a`, `a.txt`, `a/b`. Each key here
@@ -49,6 +52,23 @@ impl<T> UndecidedFiles<T> {
 }
 
 impl DriveListing {
+    /// Returns the results of a search.
+    pub(super) fn of(ready: Vec<DriveEntry>, turn: BudgetUnits) -> Self {
+        let (folder, after, subfolder) = Default::default();
+        let undecided = UndecidedFiles(Vec::new());
+        Self {
+            ready,
+            maker: None,
+            folder,
+            is_home: false,
+            after,
+            rows: 0,
+            subfolder,
+            undecided,
+            _turn: Some(turn),
+        }
+    }
+
     /// Returns the next entries, which may be none, or `None` at the end.
     pub async fn next(&mut self) -> Result<Option<Vec<DriveEntry>>, Error> {
         let mut page = std::mem::take(&mut self.ready);
@@ -115,6 +135,7 @@ impl Drive<'_> {
             rows: ROWS.0,
             subfolder: String::new(),
             undecided: UndecidedFiles(Vec::new()),
+            _turn: None,
         };
         Ok((entry, listing))
     }

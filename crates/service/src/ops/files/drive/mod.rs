@@ -5,7 +5,7 @@
 //!   an access key:   its buckets
 //! ```
 //!
-//! `mounts` turns a path into a place, `entry` and `listing` read, `content`, `change`, `chunks` and `properties` write, and
+//! `mounts` turns a path into a place, `entry`, `listing` and `search` read, `content`, `change`, `chunks` and `properties` write, and
 //! `conditions` and `locks` guard the writes.
 //!
 //! Invariants:
@@ -27,6 +27,7 @@ mod mounts;
 pub mod numbers;
 mod place_names;
 pub mod properties;
+pub mod search;
 
 use super::FileLayer;
 use super::OpenBucket;

@@ -1,5 +1,5 @@
-//! Finds a picture or film by the number that sync clients know it by. The number is a digest of the key, and there is no index:
-//! a lookup reads the rows of the caller's places as a search does, and remembers the neighbours of its result.
+//! Finds a picture or film by the number that sync clients know it by. The number is a digest of the key, so a lookup searches the
+//! libraries of the caller's places. It scans a place again only if no library has the number and the place may have changed.
 
 use super::BucketPath;
 use super::Drive;
@@ -7,20 +7,33 @@ use super::DrivePath;
 use super::PlaceList;
 use super::entry::client_id;
 use super::not_found;
+use crate::base::BucketId;
 use crate::ops::Error;
+use crate::ops::files::photos::library::LibraryAge;
+use crate::ops::files::photos::library::PhotoLibrary;
+use crate::ops::files::search::ROWS;
+use crate::ops::files::search::ROWS_MAX;
 use crate::store::file_ids::file_id;
-use crate::store::sharing::is_folder;
-use crate::thumbnail::is_picture_name;
-
-/// Rows that are read at once.
-const ROWS: usize = 2000;
-
-/// Rows that a lookup reads.
-const ROWS_MAX: usize = 2_000_000;
 
 /// Returns the number of the file or folder with an id. It has 52 bits, which JavaScript can represent.
 pub fn file_number(id: &str, fingerprint: &str) -> Option<u64> {
     u64::from_str_radix(client_id(id, fingerprint).get(..13)?, 16).ok()
+}
+
+/// Returns the key of the file with a number. The fingerprint is the same as long as the server runs.
+async fn key_in(library: &PhotoLibrary, bucket: BucketId, number: u64, fingerprint: &str) -> Option<String> {
+    let numbers = library.numbers.get_or_init(|| async {
+        let mut numbers = Vec::with_capacity(library.files.len());
+        for files in library.files.chunks(ROWS) {
+            numbers.extend(
+                files.iter().map(|file| file_number(&file_id(bucket, &file.key), fingerprint).unwrap_or(0)),
+            );
+            tokio::task::yield_now().await;
+        }
+        numbers
+    });
+    let position = numbers.await.iter().position(|known| *known == number)?;
+    Some(library.files[position].key.to_string())
 }
 
 impl DrivePath {
@@ -54,31 +67,19 @@ impl Drive<'_> {
                 .map(|mount| (mount.path.bucket, mount.path.stem))
                 .collect(),
         };
-        for (name, top) in roots {
-            let Some(bucket) = files.find(&name).await? else { continue };
-            let (mut after, limit) = (None::<String>, if is_folder(&top) { ROWS } else { 1 });
-            while read < ROWS_MAX {
-                let rows =
-                    files.store().current_objects((bucket.id(), &top), after.as_deref(), limit).await?;
-                (read, after) = (read + rows.len(), rows.get(ROWS - 1).map(|(key, _)| key.clone()));
-                let numbered =
-                    |key: String| Some((file_number(&file_id(bucket.id(), &key), fingerprint)?, key));
-                let pictures = Vec::from_iter(
-                    rows.into_iter()
-                        .map(|(key, _)| key)
-                        .filter(|key| is_picture_name(key))
-                        .filter_map(numbered),
-                );
-                if let Some((_, stem)) = pictures.iter().find(|(found, _)| *found == number).cloned() {
-                    for (number, key) in pictures {
-                        known.insert((caller.clone(), number), (name.clone(), key));
-                    }
-                    return Ok(BucketPath { bucket: name, stem });
+        for may_scan in [false, true] {
+            for (name, top) in &roots {
+                let Some(bucket) = files.find(name).await?.filter(|_| read < ROWS_MAX) else { continue };
+                let library = match may_scan {
+                    false => service.thumbnails.libraries.last(bucket.id(), top),
+                    true => Some(files.library(&bucket, top, LibraryAge::Recent).await?),
+                };
+                let Some(library) = library else { continue };
+                if let Some(stem) = key_in(&library, bucket.id(), number, fingerprint).await {
+                    known.insert((caller, number), (name.clone(), stem.clone()));
+                    return Ok(BucketPath { bucket: name.clone(), stem });
                 }
-                if after.is_none() {
-                    break;
-                }
-                tokio::task::yield_now().await;
+                read += if may_scan { library.rows } else { 0 };
             }
         }
         Err(not_found())
