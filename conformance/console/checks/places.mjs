@@ -13,7 +13,7 @@ async function everyLink(visitor) {
   await visitor.has({ "Photos/a.jpg": "x".repeat(2000) });
   await visitor.sees("2 kB of 1 GB used");
   const titles = await page.locator("#navigation li a").allInnerTexts();
-  assert.deepEqual(titles, ["My files", "Shared with me", "Team folders", "Recent", "Search", "My links", "Trash"]);
+  assert.deepEqual(titles, ["My files", "Shared with me", "Team folders", "Recent", "Photos", "Search", "My links", "Trash"]);
   for (const name of titles) {
     await visitor.click(name);
     await page.getByRole("heading", { name }).waitFor();

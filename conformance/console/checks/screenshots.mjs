@@ -65,7 +65,7 @@ async function stage(visitor) {
     ["home", home], ["photos", `${home}Photos/`], ["gallery", `${home}Photos/`, opened(PHOTOS[2])], ["selection", `${home}Photos/`, ({ page }) => page.locator(".tiles input").nth(1).click()],
     ["many", `${home}Invoices/`], ["odd-names", `${home}${encodeURIComponent("Odd 100% #名")}/`], ["menu", home, chosen("Lake.jpg", "")], ["share", home, chosen("Photos", "link")],
     ["move", home, chosen("Lake.jpg", "move")], ["pdf", home, reading], ["search", "search/0712_1015"], ...pages("shared teams recent shares deleted account"),
-    ["home-grid", home, ({ page }) => page.locator(".layout").click()], ["uploads", `${home}Photos/`, uploading],
+    ["timeline", "photos"], ["home-grid", home, ({ page }) => page.locator(".layout").click()], ["uploads", `${home}Photos/`, uploading],
   ];
   /** @type {Scene[]} */
   const root = [

@@ -33,7 +33,7 @@ const FILES: &[File] = files![
     "sigv4.js" "style.css" "text.js" "theme.js" "ui.js"
     "pages/account.js" "pages/confirm.js" "pages/connect.js" "pages/deleted.js" "pages/files.js" "pages/forgot.js" "pages/recent.js"
     "pages/register.js" "pages/reset.js" "pages/search.js" "pages/shared-with-me.js" "pages/shares.js" "pages/sign-in.js" "pages/teams.js"
-    "pages/visit.js" "pages/sharing/offers.js"
+    "pages/photos.js" "pages/visit.js" "pages/sharing/offers.js"
     "pages/administration/accounts.js" "pages/administration/anonymous.js" "pages/administration/api.js" "pages/administration/bucket.js"
     "pages/administration/buckets.js" "pages/administration/chart.js" "pages/administration/delete-bucket.js"
     "pages/administration/documents.js" "pages/administration/editor.js" "pages/administration/events.js" "pages/administration/figures.js"

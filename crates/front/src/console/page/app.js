@@ -37,6 +37,7 @@ const PAGES = {
   shared: { needsPlaces: true, texts: ['drive'], load: () => import('./pages/shared-with-me.js') },
   teams: { needsPlaces: true, load: () => import('./pages/teams.js') },
   recent: { needsPlaces: true, load: () => import('./pages/recent.js') },
+  photos: { needsPlaces: true, load: () => import('./pages/photos.js') },
   search: { needsPlaces: true, load: () => import('./pages/search.js') },
   shares: { needsPlaces: true, load: () => import('./pages/shares.js') },
   deleted: { needsPlaces: true, load: () => import('./pages/deleted.js') },

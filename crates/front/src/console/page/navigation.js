@@ -24,6 +24,7 @@ export function placeLinks() {
     ['shared', 'user', Boolean(home) || shared.length > 0],
     ['teams', 'people', hasPlaces || manages_teams || !lists_buckets],
     ['recent', 'history', hasPlaces],
+    ['photos', 'image', Boolean(home) || shared.length + teams.length > 0],
     ['search', 'search', hasPlaces],
     ['shares', 'link', true],
     ['deleted', 'trash', placesWithTrash().length > 0],

@@ -64,8 +64,9 @@ class Listing {
   /** @param {Entry[]} before @param {Batch} page */
   #add(before, { entries, next, facts = {} }) {
     // A folder can span pages.
-    const last = new Set(before.slice(-1000).map(entry => entry.key));
-    this.entries = before.concat(last.size ? entries.filter(entry => !last.has(entry.key)) : entries);
+    const id = (/** @type {Entry} */ { bucket, key }) => `${bucket}/${key}`;
+    const last = new Set(before.slice(-1000).map(id));
+    this.entries = before.concat(last.size ? entries.filter(entry => !last.has(id(entry))) : entries);
     this.facts = facts;
     this.next = next;
     this.isComplete = !next;

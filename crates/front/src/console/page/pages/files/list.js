@@ -27,7 +27,7 @@ export const turned = (sort, by) => ({ by, isDescending: sort.by === by && !sort
 export const sortIcon = (sort, by) => (sort.by !== by ? undefined : sort.isDescending ? 'down' : 'up');
 
 /** The folder of an entry in a list of many places. @param {Entry} entry @returns {Place} */
-function placeOf({ bucket = '', key }) {
+export function placeOf({ bucket = '', key }) {
   const { mayChange, hasTrash } = topOf(bucket, key);
   return { bucket, prefix: folderOf(key), mayChange, hasTrash, reload: filesChanged };
 }

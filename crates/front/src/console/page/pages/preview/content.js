@@ -4,13 +4,13 @@
  */
 import { html, useEffect, useMemo, useState } from '../../vendor/preact.js';
 import { t } from '../../text.js';
-import { Empty, Lazy, Trouble, useLoad } from '../../ui.js';
+import { Empty, Icon, Lazy, Trouble, useLoad } from '../../ui.js';
 import { useAddress } from '../files/thumbnail.js';
 import { decodeText } from './encodings.js';
 import { isReduced, Picture } from './picture.js';
 import { addressOf, read } from './source.js';
 
-/** @typedef {{ key: string, name: string, size: number, modified?: string, etag?: string | null, version?: string, earlier?: string, blob?: Blob, isDeleted?: boolean }} Entry */
+/** @typedef {{ bucket?: string, key: string, name: string, size: number, modified?: string, etag?: string | null, version?: string, earlier?: string, blob?: Blob, isDeleted?: boolean, motion?: Entry }} Entry */
 
 const KINDS = /** @type {[string, RegExp][]} */ ([
   ['image', /\.(avif|bmp|gif|hei[cf]|ico|jpe?g|png|svg|tiff?|webp)$/i],
@@ -40,7 +40,15 @@ export function Content({ bucket, file, kind = kindOf(file.name), neighbours = [
   // A blob of the type SVG would have the origin of the page.
   if (!kind || (file.blob && /\.svg$/i.test(file.name))) return html`<${Text} bucket=${bucket} file=${file} />`;
   const original = html`<${Media} ...${{ kind, bucket, file, onTrackEnd }} />`;
-  return isReduced(file) ? html`<${Picture} ...${{ bucket, file, neighbours, original }} />` : original;
+  const shown = isReduced(file) ? html`<${Picture} ...${{ bucket, file, neighbours, original }} />` : original;
+  return file.motion ? html`<${LivePhoto} bucket=${bucket} film=${file.motion}>${shown}<//>` : shown;
+}
+
+/** A photo with a button that plays its film. @param {{ bucket: string, film: Entry, children: any }} properties */
+function LivePhoto({ bucket, film, children }) {
+  const [isPlaying, setPlaying] = useState(false);
+  return html`<button class="live" aria-pressed=${isPlaying} onClick=${() => setPlaying(!isPlaying)}><${Icon} name="play" />${t('pictures.live')}</button>
+    ${isPlaying ? html`<${Media} kind="video" bucket=${bucket} file=${film} />` : children}`;
 }
 
 const None = () => html`<${Empty} icon="file" title=${t('preview.none')} />`;

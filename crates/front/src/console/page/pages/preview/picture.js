@@ -31,8 +31,8 @@ function load(bucket, file) {
 
 /** The largest picture that the server makes. `smaller` stands in until it is there. @param {{ bucket: string, file: Entry, smaller: string }} properties */
 function Converted({ bucket, file, smaller }) {
-  const { data } = useLoad(signal => fetchPicture(bucket, file, 'full', signal), []);
-  return html`<img src=${useAddress(data) || smaller} alt=${file.name} />`;
+  const { data, error } = useLoad(signal => fetchPicture(bucket, file, 'full', signal), []);
+  return html`${error && html`<p class="caution" role="alert">${t('pictures.noFull')}</p>`}<img src=${useAddress(data) || smaller} alt=${file.name} />`;
 }
 
 /**

@@ -69,7 +69,7 @@ function useSwipe(turn) {
 /**
  * @template {import('./content.js').Entry} T
  * @param {object} properties
- * @param {string} properties.bucket
+ * @param {string} properties.bucket of the files that name none
  * @param {T[]} properties.files
  * @param {T} properties.first
  * @param {(file: T, leave: (next: () => void) => void) => any} properties.tools buttons for the file that is shown
@@ -92,7 +92,7 @@ export function Viewer({ bucket, files, first, tools, close }) {
   }, [files]);
   const swipe = useSwipe(turn);
   const isGallery = ['image', 'video'].includes(kindOf(first.name) ?? '');
-  const neighbours = [files[index + 1], files[index - 1]].filter(Boolean);
+  const neighbours = [files[index + 1], files[index - 1]].filter(other => other && other.bucket === file.bucket);
   const isTrack = (/** @type {T} */ { name, size }) => kindOf(name) === 'audio' && size > 0;
   const onTrackEnd = () => setFile(files.slice(index + 1).find(next => isTrack(next) && next.key !== file.key) ?? file);
   return html`<${Dialog} title=${file.name} class=${isGallery ? 'preview viewer gallery' : 'preview viewer'} onClose=${() => leave()}>
@@ -102,6 +102,6 @@ export function Viewer({ bucket, files, first, tools, close }) {
       <button class="plain turn" aria-label=${t('preview.next')} disabled=${index === files.length - 1} onClick=${() => go(1)}><${Icon} name="next" /></button>
       ${tools(file, leave)}
     </div>
-    <div class="stage" ...${swipe}><${Content} key=${isTrack(file) ? 'player' : `${file.earlier ?? file.version}/${file.key}`} ...${{ bucket, file, neighbours, onTrackEnd }} /></div>
+    <div class="stage" ...${swipe}><${Content} key=${isTrack(file) ? 'player' : `${file.earlier ?? file.version}/${file.bucket}/${file.key}`} bucket=${file.bucket ?? bucket} ...${{ file, neighbours, onTrackEnd }} /></div>
   <//>`;
 }
