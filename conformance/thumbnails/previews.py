@@ -182,8 +182,8 @@ def metadata(_: None) -> None:
             link = site.call("share-links", bucket="photos", key=name, access="read")
             keys = site.call("share-links-open", token=link["token"])["credentials"]
             for size in ("small", "large", "full"):
-                visitor, query = Client(site.console_port, keys["access_key"], keys["secret_key"]), {"bucket": "photos", "key": name, "size": size}
-                status, _, jpeg = visitor.request("GET", "/-/thumbnail", query, b"", {"x-amz-security-token": keys["session_token"]})
+                visitor, query = Client(site.console_port, keys["id"], keys["secret"]), {"bucket": "photos", "key": name, "size": size}
+                status, _, jpeg = visitor.request("GET", "/-/thumbnail", query, b"", {"x-amz-security-token": keys["token"]})
                 (site.folder / "answer.jpg").write_bytes(jpeg)
                 equal((status, site.shell("exiftool -exif:all -xmp:all -location:all answer.jpg")), (200, b""), f"{name}, {size}, for a visitor")
 
@@ -193,7 +193,9 @@ def capture_dates(_: None) -> None:
     with gallery() as site:
         pictures, films = ["a.jpg", "a.heic", "a.avif", "a.tif", "a.png", "a.webp"], ["b.mp4", "b.mov", "b.m4v", "b.webm", "b.mkv"]
         for name in pictures:
-            site.draw(name)
+            site.draw(name, 64, 48)
+        # The EXIF chunk that libvips writes into a WebP has a prefix that the format does not allow.
+        site.shell("exiftool -q -q -all= a.webp")
         site.shell(f"exiftool -q -m '-EXIF:DateTimeOriginal=2001:09:09 01:46:40' {' '.join(pictures)}")
         for name in films:
             # The header of the MOV follows some MB of frames.
