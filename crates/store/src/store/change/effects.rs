@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use super::Cause;
 use super::KeyChange;
+use crate::base::VersionId;
 use crate::base::VolumeClass;
 use crate::meta::ColumnFamily;
 use crate::meta::Expect;
