@@ -141,7 +141,9 @@ impl TreeBuilder {
                 Some("xml") if value == XML => {}
                 Some(prefix) => {
                     let is_reserved = value == XML || value == "http://www.w3.org/2000/xmlns/";
-                    let is_odd = value.len() > NAME_BYTES_MAX || value.contains([' ', '\t', '\n', '}']);
+                    let is_odd = value.len() > NAME_BYTES_MAX
+                        || value.contains([' ', '\t', '\n', '}'])
+                        || !value.chars().all(is_allowed);
                     if is_reserved || is_odd || value.is_empty() && !prefix.is_empty() {
                         return Err(Malformed);
                     }

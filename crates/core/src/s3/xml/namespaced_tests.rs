@@ -25,6 +25,7 @@ fn documents_that_a_reply_could_not_repeat_are_refused() {
         "<b:a/>",
         r#"<a xmlns:b=""/>"#,
         r#"<a xmlns:b="x" xmlns:c="x" b:d="" c:d=""/>"#,
+        "<a xmlns=\"\u{1}\"/>",
         "<1a/>",
         "<a&/>",
         "<a>&#1;</a>",
