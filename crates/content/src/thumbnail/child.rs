@@ -196,16 +196,17 @@ pub(super) async fn make<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     let bytes_max = task.scratch_bytes();
     tokio::select! {
         answered = timer::timeout(TIME_MAX, answer(child, task)) => answered.map_err(|_| ThumbnailError::Exhausted)?,
-        () = overflow(scratch.as_ref(), bytes_max) => Err(ThumbnailError::Exhausted),
+        error = overflow(scratch.as_ref(), bytes_max) => Err(error),
     }
 }
 
-/// Returns when a directory has grown too large.
-async fn overflow(scratch: Option<&ScratchDirectory>, bytes_max: u64) {
+/// Returns when the file system of a directory has grown too much. If other processes may be the cause, the file is tried again.
+async fn overflow(scratch: Option<&ScratchDirectory>, bytes_max: u64) -> ThumbnailError {
     let Some(scratch) = scratch else { return std::future::pending().await };
     while scratch.growth().is_ok_and(|bytes| bytes <= bytes_max) {
         timer::sleep(WATCH_INTERVAL).await;
     }
+    if scratch.has_more_than(bytes_max / 2) { ThumbnailError::Exhausted } else { ThumbnailError::Killed }
 }
 
 /// Selects the program of the task, and passes the file to a new child.

@@ -37,6 +37,23 @@ impl ScratchDirectory {
     pub fn growth(&self) -> io::Result<u64> {
         Ok(used_bytes()?.saturating_sub(self.used_before))
     }
+
+    /// Returns whether the files that have a name in this directory take more than this many bytes.
+    pub fn has_more_than(&self, bytes_max: u64) -> bool {
+        let (mut bytes, mut directories) = (0, vec![self.path().to_owned()]);
+        while let Some(directory) = directories.pop() {
+            for entry in std::fs::read_dir(directory).into_iter().flatten().flatten() {
+                // The metadata of an entry is that of a symbolic link, not of its target.
+                let Ok(metadata) = entry.metadata() else { continue };
+                directories.extend(metadata.is_dir().then(|| entry.path()));
+                bytes += INODE_BYTES + metadata.len();
+                if bytes > bytes_max {
+                    return true;
+                }
+            }
+        }
+        false
+    }
 }
 
 fn used_bytes() -> io::Result<u64> {
