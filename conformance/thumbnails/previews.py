@@ -194,8 +194,6 @@ def capture_dates(_: None) -> None:
         pictures, films = ["a.jpg", "a.heic", "a.avif", "a.tif", "a.png", "a.webp"], ["b.mp4", "b.mov", "b.m4v", "b.webm", "b.mkv"]
         for name in pictures:
             site.draw(name, 64, 48)
-        # The EXIF chunk that libvips writes into a WebP has a prefix that the format does not allow.
-        site.shell("exiftool -q -q -all= a.webp")
         site.shell(f"exiftool -q -m '-EXIF:DateTimeOriginal=2001:09:09 01:46:40' {' '.join(pictures)}")
         for name in films:
             # The header of the MOV follows some MB of frames.

@@ -7,6 +7,8 @@ use std::io::Seek;
 use exif::In;
 use exif::Tag;
 use exif::Value;
+use image::ImageDecoder as _;
+use image::codecs::webp::WebPDecoder;
 use time::Date;
 
 use super::Capture;
@@ -19,6 +21,10 @@ pub(super) fn capture(file: &mut (impl BufRead + Seek)) -> Option<Capture> {
     reader.continue_on_error(true);
     let read = if file.fill_buf().ok()?.starts_with(&[0xff, 0xd8]) {
         reader.read_raw(exif::get_exif_attr_from_jpeg(&mut file.take(JPEG_HEAD_BYTES)).ok()?)
+    } else if file.fill_buf().ok()?.starts_with(b"RIFF") {
+        // libvips writes the prefix of a JPEG segment into the chunk, and the library of EXIF refuses that.
+        let chunk = WebPDecoder::new(file).ok()?.exif_metadata().ok()??;
+        reader.read_raw(chunk.strip_prefix(b"Exif\0\0").unwrap_or(&chunk).to_vec())
     } else {
         reader.read_from_container(file)
     };
