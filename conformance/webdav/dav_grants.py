@@ -169,6 +169,7 @@ def handover(site: Site, point: str = "") -> None:
     equal([name for name in ann.dav.names() if not name.endswith("/")], ["fresh"])
     site.place.type(f"holdall user delete {ann.name} --force")
     equal((reader.sync.facts(f"{SHARED}plan"), offers(asked)), (facts, ["plan"]))
+    versions["versions"][0]["author"] = {"kind": "former"}
     equal(heir.call("POST", "files/versions", bucket=ann.home, key="plan"), versions)
     heir.call("POST", "files/restore-version", bucket=ann.home, key="plan", id=versions["versions"][-1]["id"])
     equal(heir.dav("GET", f"Team folders/{ann.name}/plan", 200).body, b"first")

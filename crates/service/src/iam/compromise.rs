@@ -45,13 +45,7 @@ pub(super) async fn record(
     login: &Login,
     key_ids: &[String],
 ) -> Result<(), Error> {
-    let (service, row) =
-        (transaction.call.service, identity_keys::compromised_user(transaction.call.account, &user.name));
-    // Files can have the time of an earlier revocation, so it must not repeat after the clock was set back.
-    let after_last =
-        transaction.read::<Compromise>(row.clone()).await?.map_or(0, |last| last.0.as_millis() + 1);
-    let compromise = Compromise(service.clock.now().max(Timestamp::from_millis(after_last)));
-    transaction.put_row(row, &compromise);
+    let (service, compromise) = (transaction.call.service, outdate_files(transaction, user).await?);
     for id in key_ids {
         if let Some(key) = transaction.read(identity_keys::access_key(id)).await? {
             record_key(transaction, id, &key);
@@ -63,6 +57,21 @@ pub(super) async fn record(
             .put_row(FileSecret::PasswordHash(&String::from_utf8_lossy(&hash)).row(service), &compromise);
     }
     Ok(())
+}
+
+/// Keeps all files from before now from giving a secret to the name of a user.
+pub(super) async fn outdate_files(
+    transaction: &mut IamTransaction<'_>,
+    user: &User,
+) -> Result<Compromise, Error> {
+    let (service, row) =
+        (transaction.call.service, identity_keys::compromised_user(transaction.call.account, &user.name));
+    // Files can have the time of an earlier revocation, so it must not repeat after the clock was set back.
+    let after_last =
+        transaction.read::<Compromise>(row.clone()).await?.map_or(0, |last| last.0.as_millis() + 1);
+    let compromise = Compromise(service.clock.now().max(Timestamp::from_millis(after_last)));
+    transaction.put_row(row, &compromise);
+    Ok(compromise)
 }
 
 /// Records that an intruder may know the secret of a key.
@@ -101,7 +110,7 @@ impl IamService {
         let unknown =
             self.revocation_time(account, user).await?.filter(|at| Some(at.as_str()) != renewed_after);
         Ok(unknown.map(|at| {
-            format!("{user} was revoked; if this secret is newer, add renewed_after = {at:?} to its entry")
+            format!("{user} was revoked or has handed a home over; if this secret is newer, add renewed_after = {at:?} to its entry")
         }))
     }
 }

@@ -13,6 +13,7 @@ use super::Error;
 use super::IamContext;
 use super::IamService;
 use super::Name;
+use super::compromise;
 use super::document::limit_exceeded;
 use super::home;
 use super::login;
@@ -224,6 +225,8 @@ impl HomeTransfer<'_> {
                 home::replace(call.service, &mut user, home);
                 transaction.put(&user);
                 login::put(transaction, &user.id, &login);
+                // The entry of this user in an earlier export is refused, so its keys would lack the limits of that entry.
+                compromise::outdate_files(transaction, &user).await?;
             }
             transaction.delete(row(&user));
             transaction.put_row(

@@ -139,7 +139,6 @@ impl SetupRun<'_> {
 
     /// Creates the deleted former owner of a home, because other entries can name that user. It gets no password, key or permission.
     async fn former_owner(&mut self, account: AccountId, name: &Name) -> Result<(), Error> {
-        self.refused_users.push((account, name.clone()));
         if existing(user::get(&self.call("iam:GetUser", account)?, name).await)?.is_none() {
             let new = user::CreateUserInput::named(name.clone());
             user::create(&self.call("iam:CreateUser", account)?, &new).await?;

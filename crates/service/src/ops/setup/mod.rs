@@ -60,7 +60,7 @@ pub async fn apply_file(
     setup: &SetupFile,
 ) -> Result<Vec<String>, Error> {
     setup.check().map_err(|reason| Error::with(ErrorCode::ValidationError, reason))?;
-    let mut run = SetupRun { service, operator, changes: Vec::new(), refused_users: Vec::new() };
+    let mut run = SetupRun { service, operator, changes: Vec::new() };
     for account in &setup.accounts {
         run.account(account).await?;
     }
@@ -98,8 +98,6 @@ struct SetupRun<'a> {
     service: &'a Service,
     operator: &'a RequestContext<'a>,
     changes: Vec<String>,
-    /// Users whose entries were not applied. Their keys would work without the limits of these entries.
-    refused_users: Vec<(AccountId, Name)>,
 }
 
 fn parse_name(text: &str) -> Result<Name, Error> {
@@ -196,10 +194,6 @@ impl<'a> SetupRun<'a> {
             return self.only_deactivate(account, &owner, wanted).await;
         }
         access_key::check_import(&call, id, &secret)?;
-        if self.is_refused(account, &owner) {
-            self.add_change("key", id, &format!("{REFUSED} the entry of its user was refused"));
-            return self.only_deactivate(account, &owner, wanted).await;
-        }
         if let Some(reason) = key.objection(&call, wanted).await? {
             self.add_change("key", id, &format!("{REFUSED} {reason}"));
             return Ok(());
@@ -210,11 +204,6 @@ impl<'a> SetupRun<'a> {
             tracing::warn!(id, %error, "a key of the setup file was not recorded; the next run tries again");
         }
         self.key_state(account, &owner, wanted).await
-    }
-
-    fn is_refused(&self, account: AccountId, owner: &TargetUser) -> bool {
-        let TargetUser::User(name) = owner else { return false };
-        self.refused_users.iter().any(|refused| refused.0 == account && refused.1.eq_ignore_ascii_case(name))
     }
 
     /// Applies the part of an unused entry that takes access away.
