@@ -133,6 +133,8 @@ async function subfolder(visitor, server) {
   const { teams, shared } = await guest.ask("places");
   assert.deepEqual([teams, shared[0].key, shared[0].owner, (await guest.ask("colleagues")).people], [[], "Paid/", "Office", []]);
   assert.deepEqual((await viewer.ask("colleagues")).people.map((/** @type {any} */ { name }) => name), [other.name]);
+  await deny(server, viewer.name, { Action: "holdall:ListColleagues", Resource: "*" });
+  assert.deepEqual((await viewer.ask("details", { key: "" })).access.map((/** @type {any} */ { name }) => name), [viewer.name]);
   await visitor.go("teams");
   await visitor.act("Office", "Members");
   await visitor.sees("Only in “Paid”");
@@ -282,7 +284,23 @@ async function renewal(visitor) {
   await visitor.until(async () => assert.deepEqual(await page.locator("tr", { hasText: "Ended" }).getByRole("link").allInnerTexts(), ["stolen"]));
 }
 
+/** @param {Visitor} visitor */
+async function temporary({ server }) {
+  const ann = await actor(server, "Ann");
+  const bo = await actor(server, "Bo", ann.home);
+  for (const key of ["Work/", "Work/draft", "Work/db.bak", "Work/own.tmp"]) await ann.put(key, key.endsWith("/") ? "" : key);
+  await ann.share("Work/", bo.name);
+  await ann.move("Work/own.tmp", "Work/", "own");
+  await bo.move("Work/draft", "Work/", "x.tmp");
+  await bo.move("Work/x.tmp", "Work/", "contract");
+  await server.call("DELETE", ann.home, "Work/db.bak", { credentials: bo.credentials });
+  const changes = (await ann.activity("Work/")).filter((change) => !change.includes("saved"));
+  assert.deepEqual(changes, ["Bo moved Work/x.tmp Work/contract", "Bo deleted Work/db.bak"]);
+  assert.deepEqual((await bo.ask("colleagues")).people, [], "a share makes no colleague");
+}
+
 export const checks = [
+  ["a temporary name hides only the steps of a person's own save", temporary],
   ["files name their authors by id, and not to visitors", authors],
   ["activity shows nothing that its reader may not read", discreet],
   ["versions name their authors, also with versioning", versions],

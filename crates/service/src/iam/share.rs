@@ -420,10 +420,10 @@ impl IamService {
             }
             transaction.put(file_keys::share(&id), &share);
             if self.store.identities().commit(transaction).await? {
-                // Strangers cause no mail, and neither does a change of rights.
+                // Offers cause no mail, and neither does a change of rights.
                 if share.announced == now
                     && share_offer::public_id(&id) == id
-                    && let Err(error) = Box::pin(self.announce_share(account, &recipient, &share)).await
+                    && let Err(error) = Box::pin(self.announce_share(caller, &recipient, &share)).await
                 {
                     tracing::warn!(%error, id, "a share was not announced by mail");
                 }

@@ -1,6 +1,6 @@
-//! The people whom a user knows: those in its groups and team folders, and those who share with it.
+//! The people whom a user knows: those in its groups and team folders.
 //!
-//! Only an administrator or the other person can add a colleague. So no user can learn the names of strangers.
+//! Only an administrator makes people colleagues. So no user learns the names of strangers, and no stranger can pose as a colleague.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +8,12 @@ use serde::Serialize;
 
 use crate::base::AccountId;
 use crate::base::Caller;
+use crate::config::site::is_mail_address;
 use crate::iam::Error;
 use crate::iam::IamContext;
 use crate::iam::IamService;
 use crate::iam::share_offer;
+use crate::s3::error_code::ErrorCode;
 use crate::store::identity_keys;
 use crate::store::records::Group;
 use crate::store::records::RenamedUser;
@@ -42,6 +44,11 @@ pub struct NamedPerson {
 /// Returns the unique id of the recipient in the id of a share.
 pub(crate) fn recipient_in(share: &str) -> &str {
     share.split('/').nth(1).unwrap_or_default()
+}
+
+/// Returns whether the caller may see its colleagues.
+pub(crate) fn may_list(call: &IamContext<'_>) -> bool {
+    call.allows_unless_denied(&call.caller.arn, &call.caller.tags)
 }
 
 /// Returns the colleagues of the caller, except those whom it has blocked.
@@ -117,15 +124,8 @@ impl IamService {
         let (mut people, mut groups, mut teams) =
             (BTreeMap::new(), self.groups_of(caller).await?, Vec::new());
         for (_, share) in self.received_shares(caller).await? {
-            match share.owner {
-                Some((name, id)) => drop(people.insert(id, name)),
-                None if share.is_membership()
-                    && teams.len() < SOURCES_MAX
-                    && !teams.contains(&share.bucket) =>
-                {
-                    teams.push(share.bucket)
-                }
-                None => {}
+            if share.is_membership() && teams.len() < SOURCES_MAX && !teams.contains(&share.bucket) {
+                teams.push(share.bucket);
             }
         }
         for team in teams {
@@ -158,6 +158,26 @@ impl IamService {
         Ok(people)
     }
 
+    /// Refuses a stranger who has chosen a name that the caller may mean as the login name or the address of another person.
+    async fn refuse_impostor(&self, caller: &Caller, User { name, id, .. }: &User) -> Result<(), Error> {
+        let profile = self.profile(caller.account, name).await?;
+        let is_unconfirmed = self.store.mail().site().is_some()
+            && is_mail_address(name)
+            && profile.email.is_none_or(|own| !own.eq_ignore_ascii_case(name));
+        let reason = match () {
+            () if !profile.has_chosen_name => return Ok(()),
+            () if is_unconfirmed => "A user has registered this address as a name, and has not confirmed it.",
+            () if self.user_by_login(caller.account, name).await?.is_some() => {
+                "Two people have this name. Choose a suggested colleague, or ask an administrator to rename one."
+            }
+            () => return Ok(()),
+        };
+        match self.colleagues(caller).await?.contains_key(id) {
+            true => Ok(()),
+            false => Err(Error::with(ErrorCode::InvalidRequest, reason)),
+        }
+    }
+
     /// Returns the user who is to get a share: the one with a unique id, or else with a name, a login name or, among the colleagues of the
     /// caller, a confirmed address.
     pub(in crate::iam) async fn find_recipient(
@@ -171,7 +191,7 @@ impl IamService {
             return self.user_by_id(account, text, id).await;
         }
         if let Some(user) = self.entity::<User>(account, text).await? {
-            return Ok(Some(user));
+            return self.refuse_impostor(caller, &user).await.map(|()| Some(user));
         }
         if let Some(user) = self.user_by_login(account, text).await? {
             return Ok(Some(user));

@@ -70,7 +70,7 @@ pub(crate) async fn unread(call: &IamContext<'_>) -> Result<Vec<UnreadNotice>, E
             Some(_) if share_offer::public_id(&row) == row => NoticeKind::Share,
             Some(_) => NoticeKind::Offer,
         };
-        let is_new = share.announced > state.read_until && share.announced <= now;
+        let is_new = share.announced > read_until(&state, now) && share.announced <= now;
         if is_new
             && share.owner_id() != Some(id)
             && !profile.blocks(&share)
@@ -89,11 +89,16 @@ pub(crate) async fn unread(call: &IamContext<'_>) -> Result<Vec<UnreadNotice>, E
     Ok(unread)
 }
 
+/// Returns the time up to which a person has read. One from a clock that was ahead would hide new notices.
+fn read_until(state: &NoticeState, now: Timestamp) -> Timestamp {
+    if state.read_until > now { Timestamp::default() } else { state.read_until }
+}
+
 /// Marks the notices of the caller up to a time as read.
 pub async fn mark_read(call: &IamContext<'_>, until: Timestamp) -> Result<(), Error> {
     let (user, now) = (share_offer::authorize(call)?, call.service.now());
     let mark = |state: &mut NoticeState| {
-        state.read_until = state.read_until.max(until).min(now);
+        state.read_until = read_until(state, now).max(until).min(now);
         state.read_at = now;
         state.uploads.retain(|(_, at)| *at > until);
         true
@@ -106,10 +111,19 @@ fn is_mail_due(mailed: Timestamp, read_at: Timestamp, now: Timestamp) -> bool {
     now.distance(mailed) >= MAIL_PAUSES[usize::from(read_at < mailed)]
 }
 
-/// Returns subject and text of the mail for a share, or else for an upload. It has no free text of the sender, not even the name of a file.
-fn compose(share: Option<&FileShare>, language: &str, url: &str) -> (&'static str, String) {
+/// Returns subject and text of the mail for a share, or else for an upload. It has no text that a stranger has chosen.
+fn compose(
+    share: Option<&FileShare>,
+    is_colleague: bool,
+    language: &str,
+    url: &str,
+) -> (&'static str, String) {
     let sender = share.map(|share| share.owner.as_ref().map(|(name, _)| name));
     let (subject, event) = match (sender, language) {
+        (Some(Some(_)), "zh") if !is_colleague => ("有人向您分享了文件", "有用户向您分享了文件。".to_owned()),
+        (Some(Some(_)), _) if !is_colleague => {
+            ("Files were shared with you", "A user has shared files with you.".to_owned())
+        }
         (Some(Some(name)), "zh") => ("有人向您分享了文件", format!("用户 {name} 向您分享了文件。")),
         (Some(Some(name)), _) => {
             ("Files were shared with you", format!("The user {name} has shared files with you."))
@@ -174,7 +188,7 @@ impl IamService {
             true
         };
         match self.edit_notices(visitor.account, (name, id), add).await? {
-            true => self.mail_notice(visitor.account, (name, id), None).await,
+            true => self.mail_notice(visitor.account, (name, id), None, false).await,
             false => Ok(()),
         }
     }
@@ -182,13 +196,14 @@ impl IamService {
     /// Mails the recipient of a new share, who has this unique id, or the members of its group.
     pub(in crate::iam) async fn announce_share(
         &self,
-        account: AccountId,
+        sender: &Caller,
         id: &str,
         share: &FileShare,
     ) -> Result<(), Error> {
         if self.store.mail().site().is_none() {
             return Ok(());
         }
+        let (account, colleagues) = (sender.account, self.colleagues(sender).await?);
         let users = match share.is_group {
             true => {
                 match self.entity::<Group>(account, &share.recipient).await?.filter(|group| group.id == id) {
@@ -199,7 +214,10 @@ impl IamService {
             false => Vec::from_iter(self.user_by_id(account, &share.recipient, id).await?),
         };
         let others = users.into_iter().filter(|user| !user.is_disabled && share.owner_id() != Some(&user.id));
-        let mail = async |user: User| self.mail_notice(account, (&user.name, &user.id), Some(share)).await;
+        let mail = async |user: User| {
+            self.mail_notice(account, (&user.name, &user.id), Some(share), colleagues.contains_key(&user.id))
+                .await
+        };
         stream::iter(others)
             .map(mail)
             .buffer_unordered(PARALLEL)
@@ -215,6 +233,7 @@ impl IamService {
         account: AccountId,
         user: (&str, &str),
         share: Option<&FileShare>,
+        is_colleague: bool,
     ) -> Result<(), Error> {
         let (queue, now) = (self.store.mail(), self.now());
         let Some(site) = queue.site() else { return Ok(()) };
@@ -228,7 +247,7 @@ impl IamService {
         if !self.edit_notices(account, user, claim).await? {
             return Ok(());
         }
-        let (subject, text) = compose(share, &profile.language, &site.url);
+        let (subject, text) = compose(share, is_colleague, &profile.language, &site.url);
         let coalescing = Some(Coalescing { key: subject.to_owned(), delay: Duration::ZERO });
         Ok(queue
             .add(&NewMail { to, subject: subject.to_owned(), text, lifetime: MAIL_PAUSES[1], coalescing })

@@ -86,7 +86,9 @@ impl FileLayer<'_> {
         };
         (details.access, details.links) = self.access_to(&bucket, key).await?;
         let mut names = AuthorNames::default();
-        for FileActivity { at, kind, key: changed, from, author } in changes {
+        for FileActivity { at, kind, key: changed, from, author } in
+            changes.iter().filter(|change| !change.ends_save(&changes)).cloned()
+        {
             // The recipient of a single file may not list its folder.
             if (changed != key || is_folder(key)) && !self.may_know(&bucket, &changed).await? {
                 continue;

@@ -10,6 +10,8 @@ use super::OpenBucket;
 use super::invalid;
 use crate::base::Lineage;
 use crate::base::Principal;
+use crate::iam::IamContext;
+use crate::iam::people::colleagues;
 use crate::iam::people::colleagues::recipient_in;
 use crate::iam::share_offer::public_id;
 use crate::ops::Error;
@@ -142,7 +144,8 @@ impl FileLayer<'_> {
         let (iam, is_owner) = (self.service.iam(), self.is_home(bucket).await?);
         let own = if is_owner { Vec::new() } else { iam.received_shares(self.caller).await? };
         let is_member =
-            own.iter().any(|(_, share)| share.bucket == bucket.name.as_str() && share.is_membership());
+            own.iter().any(|(_, share)| share.bucket == bucket.name.as_str() && share.is_membership())
+                && colleagues::may_list(&IamContext::new(iam, self.context, colleagues::ACTION)?);
         let sees_all =
             is_owner || is_member || bucket.files.team.is_some() && self.manages_team(&bucket.name);
         let folders = key.match_indices('/').map(|(slash, _)| &key[..=slash]);

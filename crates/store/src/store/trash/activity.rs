@@ -4,6 +4,7 @@
 use super::Trash;
 use super::entries::TrashEntry;
 use super::key_history::FileAt;
+use super::key_history::SAVE_TIME;
 use super::key_history::is_temporary;
 use super::pages::PAGE;
 use crate::base::BucketId;
@@ -44,14 +45,25 @@ impl FileActivity {
         Self { at: version.head.modified, kind, key: key.to_owned(), from: None, author }
     }
 
+    /// Returns whether this only renames a temporary file that its author has written in one of these changes.
+    pub fn ends_save(&self, changes: &[Self]) -> bool {
+        let is_its_write = |write: &Self| {
+            (write.kind, &write.key, &write.author) == (ActivityKind::Saved, &self.key, &self.author)
+                && write.at <= self.at
+                && self.at.since(write.at) <= SAVE_TIME
+        };
+        self.from.as_deref().is_some_and(is_temporary) && changes.iter().any(is_its_write)
+    }
+
     /// Returns the write of the content of an entry, and the change that has made the entry.
     fn of_entry(entry: &TrashEntry) -> impl Iterator<Item = Self> + use<> {
         let (key, record, from) = (&entry.name.key, &entry.version.record, entry.renamed_from());
         let author = AuthorRole::Actor.read(record);
         let kind = match (entry.name.id.kind, from) {
+            // A program deletes its own temporary and lock files.
+            (TrashKind::Deleted, _) if is_temporary(key) && author == AuthorRole::Writer.read(record) => None,
             (TrashKind::Deleted, _) => Some(ActivityKind::Deleted),
-            // The rename of a temporary file is part of a save.
-            (_, Some(from)) => (!is_temporary(from)).then_some(ActivityKind::Moved),
+            (_, Some(_)) => Some(ActivityKind::Moved),
             (TrashKind::Added | TrashKind::Removed, None) => {
                 author.is_some().then_some(ActivityKind::Restored)
             }
@@ -97,7 +109,8 @@ impl Trash<'_> {
         changes.extend(versions.iter().map(|(key, version)| FileActivity::of_version(key, &version.record)));
         let next = next.into_iter().chain(versions.get(PAGE - 1).map(|(key, _)| key.clone())).min();
         changes.retain(|change| {
-            !is_temporary(&change.key) && next.as_ref().is_none_or(|last| change.key <= *last)
+            (change.kind == ActivityKind::Deleted || !is_temporary(&change.key))
+                && next.as_ref().is_none_or(|last| change.key <= *last)
         });
         Ok((changes, next))
     }

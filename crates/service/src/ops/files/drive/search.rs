@@ -125,9 +125,11 @@ impl Drive<'_> {
         for Mount { name, path, is_folder } in self.mounts_below(at).await? {
             let top = if is_folder { path.folder() } else { path.stem.clone() };
             let shown = |rest: &str| if is_folder { format!("{name}/{rest}") } else { name.clone() };
-            if let Some(bucket) = self.files.find(&path.bucket).await?
-                && self.files.may_search(&bucket, &top).await?
-            {
+            let Some(bucket) = self.files.find(&path.bucket).await? else { continue };
+            if is_folder && self.files.allows(&bucket, FileAccess::List(&top)).await? {
+                self.files.require(&bucket, FileAccess::ListAll(&top)).await?;
+            }
+            if self.files.may_search(&bucket, &top).await? {
                 match self.search_below(&mut results, &bucket, &path, &top, &shown).await {
                     Err(error) if error.code == ErrorCode::NoSuchKey => {}
                     searched => searched?,

@@ -71,7 +71,7 @@ impl FileLayer<'_> {
     /// Reads capture dates in the first place that lacks some.
     pub async fn read_capture_dates(&self, query: &DatesQuery) -> Result<DatesBatch, Error> {
         let mut rows = 0;
-        for (bucket, top) in self.photo_places(query.within.as_ref()).await? {
+        for (bucket, top) in self.photo_places(query.within.as_ref()).await?.0 {
             let after =
                 query.after.as_ref().map(|(bucket, top, content)| (bucket.as_str(), top.as_str(), *content));
             let is_due = |content| Some((bucket.name.as_str(), top.as_str(), content)) > after;

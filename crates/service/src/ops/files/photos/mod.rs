@@ -23,23 +23,29 @@ use crate::s3::operation::Operation;
 use crate::store::sharing::is_folder;
 
 impl FileLayer<'_> {
-    /// Returns one folder, or else the caller's home, shares and team folders in the order of their names.
-    async fn photo_places(&self, within: Option<&FolderName>) -> Result<Vec<(OpenBucket, String)>, Error> {
+    /// Returns one folder, or else the caller's home, shares and team folders in the order of their names. Also returns `false` if
+    /// it has left out a place whose files the caller can see.
+    async fn photo_places(
+        &self,
+        within: Option<&FolderName>,
+    ) -> Result<(Vec<(OpenBucket, String)>, bool), Error> {
         if let Some(FolderName { bucket, folder }) = within {
             let bucket = self.open(bucket).await?;
             check_folder(folder)?;
             self.require(&bucket, FileAccess::ListAll(folder)).await?;
-            return Ok(vec![(bucket, folder.clone())]);
+            return Ok((vec![(bucket, folder.clone())], true));
         }
-        let mut places = Vec::new();
+        let (mut places, mut has_all) = (Vec::new(), true);
         for (bucket, top) in self.places().await?.roots() {
-            if let Some(bucket) = self.find(&bucket).await?.filter(|bucket| bucket.files.is_net_disk)
-                && self.may_search(&bucket, &top).await?
-            {
-                places.push((bucket, top));
+            let Some(bucket) = self.find(&bucket).await?.filter(|bucket| bucket.files.is_net_disk) else {
+                continue;
+            };
+            match self.may_search(&bucket, &top).await? {
+                true => places.push((bucket, top)),
+                false => has_all &= !self.allows(&bucket, FileAccess::List(&top)).await?,
             }
         }
-        Ok(places)
+        Ok((places, has_all))
     }
 
     /// Returns whether the caller may list a folder with its subfolders, or read a file.

@@ -63,7 +63,7 @@ pub struct TimelinePage {
     months: BTreeSet<i64>,
     /// `true` if some capture dates have not been read yet.
     pending: bool,
-    /// `false` if a place exceeds a limit or is unavailable.
+    /// `false` if a place exceeds a limit, is unavailable, or may only be listed folder by folder.
     complete: bool,
 }
 
@@ -84,7 +84,7 @@ fn start_of_month(time: i64) -> i64 {
 fn other_half<'a>(library: &'a PhotoLibrary, file: &MediaFile) -> Option<&'a MediaFile> {
     let other = library.files.get(file.namesake? as usize)?;
     let (own, others) = (file.capture.get()?, other.capture.get()?);
-    let is_near = own.time.zip(others.time).is_none_or(|(own, others)| own.abs_diff(others) <= ZONE_MAX);
+    let is_near = local_time(file, 0).abs_diff(local_time(other, 0)) <= ZONE_MAX;
     (is_near && own.duration.or(others.duration)? <= MOTION_MAX).then_some(other)
 }
 
@@ -94,8 +94,9 @@ impl FileLayer<'_> {
         if query.zone.unsigned_abs() > ZONE_MAX {
             return Err(invalid("A time zone is at most 15 hours from UTC."));
         }
-        let (mut page, mut rows) = (TimelinePage { complete: true, ..TimelinePage::default() }, 0);
-        for (bucket, top) in self.photo_places(query.within.as_ref()).await? {
+        let (places, complete) = self.photo_places(query.within.as_ref()).await?;
+        let (mut page, mut rows) = (TimelinePage { complete, ..TimelinePage::default() }, 0);
+        for (bucket, top) in places {
             if rows < ROWS_MAX
                 && let Some(library) = self.if_available(self.dated_library(&bucket, &top).await)?
             {
