@@ -222,6 +222,21 @@ def fast_clock(_: None) -> None:
         place.type("holdall trash restore photos/deleted")
 
 
+@check("during a switch from MinIO, listings with pages of any size have all objects")
+def listed_source(_: None) -> None:
+    with scratch() as (folder, ends), Minio(folder) as minio:
+        place = Place(folder / "first", ends)
+        record = started(place, HOLDALL_IMPORT_SOURCE=f"http://127.0.0.1:{minio.port}", HOLDALL_IMPORT_ACCESS_KEY=holdall.ACCESS_KEY,
+                         HOLDALL_IMPORT_SECRET_KEY=holdall.SECRET_KEY)
+        ask(minio.client(), "PUT", "/photos")
+        for key in [f"img{separator}{number:02}" for separator in "-/" for number in range(25)] + ["a b", "img0", "z[1]", "z[2]", "ü"]:
+            record.put(key, 1, minio.client())
+        for key in ("c/../x", "img/105"):
+            record.put(key, 1)
+        for size in (1, 2, 7, 1000):
+            equal([key for key, _, _ in place.client().list("photos", **{"max-keys": str(size)})], sorted(record.objects), f"pages of {size}")
+
+
 @check("a rebuild of the metadata finds archived objects, sets an incomplete one aside, and holds the archive")
 def rebuilt_archive(_: None) -> None:
     with scratch() as (folder, ends), Minio(folder) as minio:

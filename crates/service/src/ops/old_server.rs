@@ -288,7 +288,7 @@ fn is_only_about_here(context: &RequestContext<'_>) -> bool {
 
 /// Returns whether a key means the same on a server that cleans paths. Otherwise that server could use another key than
 /// the one that was authorized here.
-fn is_plain_path(key: &str) -> bool {
+pub(super) fn is_plain_path(key: &str) -> bool {
     let path = key.strip_suffix('/').unwrap_or(key);
     !path.split('/').any(str::is_empty)
         && !path.split(['/', '\\']).any(|segment| matches!(segment.trim(), "." | ".."))

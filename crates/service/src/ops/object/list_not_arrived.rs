@@ -10,6 +10,7 @@ use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::old_server::Answer;
 use crate::ops::old_server::OldServer;
+use crate::ops::old_server::is_plain_path;
 use crate::s3::etag::ETag;
 use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
@@ -27,6 +28,9 @@ const PAGE_BYTES_MAX: usize = 4 << 20;
 
 /// Stands for an ETag of another format. It has a number of parts, so that no client takes it for an MD5 digest.
 const FOREIGN_ETAG: ETag = ETag::from_parts([0; 16], 1);
+
+/// The end of MinIO's own markers. After a marker without it, MinIO can end a listing early, and call it complete.
+const MINIO_MARKER_END: &str = "[minio_cache:v2,return:]";
 
 /// Returns a page of the objects of both servers. For a key that both have, this server decides.
 pub(super) async fn page(
@@ -79,16 +83,19 @@ async fn read_page(
     query: &ListQuery,
     token: &str,
 ) -> Result<(Vec<ListItem>, Option<String>), Error> {
-    let count = if token.is_empty() { MAX_KEYS.min(query.limit + 1) } else { MAX_KEYS }.to_string();
-    // MinIO refuses a start outside the prefix.
-    let after = query.after.as_deref().filter(|after| after.starts_with(&query.prefix));
+    let count = if token.is_empty() { MAX_KEYS.min(query.limit + 2) } else { MAX_KEYS }.to_string();
+    let start = query
+        .after
+        .as_deref()
+        .filter(|_| token.is_empty())
+        .and_then(|after| start_before(after, &query.prefix));
     let mut parameters = vec![
         ("list-type", "2"),
         ("encoding-type", "url"),
         ("max-keys", &count),
         ("prefix", &query.prefix),
         ("delimiter", query.delimiter.as_deref().unwrap_or_default()),
-        ("start-after", after.unwrap_or_default()),
+        ("start-after", start.as_deref().unwrap_or_default()),
         ("continuation-token", token),
     ];
     parameters.retain(|(_, value)| !value.is_empty());
@@ -112,6 +119,17 @@ async fn read_page(
         Vec::from_iter(objects.chain(page.common_prefixes.into_iter().map(ListItem::CommonPrefix)));
     items.sort_by(|left, right| left.name().cmp(right.name()));
     Ok((items, page.next))
+}
+
+/// Returns a marker shortly before a key. It sorts before the key with and without its end, so it is right for any server. MinIO also
+/// requires a plain path inside the prefix.
+fn start_before(key: &str, prefix: &str) -> Option<String> {
+    let lowered = |(at, letter): (usize, char)| {
+        let lower = ('!'..letter).rfind(|lower| !matches!(lower, '.' | '/' | '\\'))?;
+        Some(format!("{}{lower}", &key[..at]))
+    };
+    let start = key.char_indices().rev().filter_map(lowered).find(|start| is_plain_path(start))?;
+    start.starts_with(prefix).then(|| start + MINIO_MARKER_END)
 }
 
 fn item_of(object: ListedVersion, owner: &str) -> ListItem {
