@@ -250,7 +250,10 @@ def rebuilt_archive(_: None) -> None:
         place.server.stop()
         rebuild = "holdall check --rebuild-metadata --yes $VOLUMES"
         true("archive.*" in place.type(f"rm -r disk*/meta; HOLDALL_ARCHIVE_SECRET_KEY=mistyped {rebuild}", code=2), "the way out")
-        aside = re.findall(r"recovered-[0-9a-f]+", place.type(rebuild))[0]
+        ask(minio.client(), "PUT", f"/cold/{'0' * 32}/{'1' * 32}/00000", None, b"a slice without a tail")
+        report = place.type(rebuild)
+        true(f"{'1' * 32}/tail is not in the archive" in report, report)
+        aside = re.findall(r"recovered-[0-9a-f]+", report)[0]
         place.server.start()
         del record.objects["film"]
         record.compare()

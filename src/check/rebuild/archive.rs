@@ -3,6 +3,8 @@
 //! An object of several parts can lack a small one, which was in the metadata. Archived parts cannot be an open upload, so such an
 //! object is set aside unless the operator has chosen `--include-uploads`.
 
+use std::collections::BTreeSet;
+
 use futures_util::StreamExt as _;
 use futures_util::stream;
 
@@ -67,14 +69,7 @@ pub(super) fn run(
         .buffered(PARALLEL);
     let mut rows = ArchivedRows { batch, options, tier, rebuilt };
     while let Some((id, parts)) = runtime.block_on(found.next()) {
-        match parts {
-            Ok(parts) => rows.add(id, parts)?,
-            Err(store::Error::Damaged { reason, .. }) => {
-                rows.rebuilt.bad_files += 1;
-                rows.rebuilt.leave_out(|| reason);
-            }
-            Err(error) => return Err(unreachable(error)),
-        }
+        rows.add(id, parts.map_err(unreachable)?)?;
         progress.advance(1);
     }
     Ok(())
@@ -88,21 +83,31 @@ fn hold_archive() -> Transaction {
     transaction
 }
 
-/// Returns the parts of an archived object in their order: those of its upload, and then its appends.
+/// The part files of an archived object.
+#[derive(Default)]
+struct ArchivedParts {
+    /// Those with a sound tail, in their order: the parts of the upload, and then the appends.
+    parts: Vec<FoundBlob>,
+    /// A sentence for each other one.
+    damage: Vec<String>,
+}
+
 async fn read_parts(
     tier: &ArchiveTier,
     id: BlobId,
-    blobs: Vec<BlobId>,
-) -> Result<Vec<FoundBlob>, store::Error> {
-    let mut parts = Vec::new();
+    blobs: BTreeSet<BlobId>,
+) -> Result<ArchivedParts, store::Error> {
+    let mut found = ArchivedParts::default();
     for blob in blobs {
-        let part =
-            FoundBlob::of_tail(blob, &tier.tail(id, blob).await?).filter(|part| is_usable(&part.owner));
-        let reason = format!("{id}/{blob} in the archive has no readable owner section");
-        parts.push(part.ok_or(store::Error::Damaged { blob, reason })?);
+        match tier.tail(id, blob).await.map(|tail| FoundBlob::of_tail(blob, &tail)) {
+            Ok(Some(part)) if is_usable(&part.owner) => found.parts.push(part),
+            Ok(_) => found.damage.push(format!("{id}/{blob} in the archive has no readable owner section")),
+            Err(store::Error::Damaged { reason, .. }) => found.damage.push(reason),
+            Err(error) => return Err(error),
+        }
     }
-    parts.sort_by_key(|part| (number_in_upload(part).unwrap_or(u16::MAX), part.created));
-    Ok(parts)
+    found.parts.sort_by_key(|part| (number_in_upload(part).unwrap_or(u16::MAX), part.created));
+    Ok(found)
 }
 
 /// Returns `None` for an append, and 1 for an object that was written in one piece.
@@ -118,9 +123,12 @@ struct ArchivedRows<'a, 'b> {
 }
 
 impl ArchivedRows<'_, '_> {
-    fn add(&mut self, id: BlobId, parts: Vec<FoundBlob>) -> Result<(), Error> {
-        let is_whole = matches!(parts.as_slice(), [only] if only.owner.part.is_none());
-        let may_have_key = is_whole || self.options.include_uploads && self.is_upload_without_gap(&parts)?;
+    fn add(&mut self, id: BlobId, ArchivedParts { parts, damage }: ArchivedParts) -> Result<(), Error> {
+        let is_whole = damage.is_empty() && matches!(parts.as_slice(), [only] if only.owner.part.is_none());
+        let may_have_key = is_whole
+            || damage.is_empty() && self.options.include_uploads && self.is_upload_without_gap(&parts)?;
+        self.rebuilt.bad_files += damage.len() as u64;
+        damage.into_iter().for_each(|reason| self.rebuilt.leave_out(|| reason));
         let entries =
             Vec::from_iter(parts.iter().zip(1..=u16::MAX).map(|(part, number)| entry_of(part, number)));
         let modified = parts.iter().map(|part| part.created).max().unwrap_or_default();

@@ -217,11 +217,29 @@ impl Finish<'_, '_> {
                 Some(_) => uploads_of_key.push(candidate),
             }
         }
+        uploads_of_key
+            .iter()
+            .max_by_key(|upload| upload.written())
+            .map(|last| self.note_older_object(last))
+            .transpose()?;
         self.join_appends(&mut appends)?;
         uploads_of_key.append(&mut appends);
         self.rebuilt.uploads_with_gaps +=
             uploads_of_key.iter().filter(|candidate| candidate.has_gap()).count() as u64;
         self.rebuilt.open_uploads += uploads_of_key.len() as u64;
+        Ok(())
+    }
+
+    /// Names the key of an upload that stays open, if an older object has that key.
+    fn note_older_object(&mut self, open: &Candidate) -> Result<(), Error> {
+        let object =
+            self.meta().get::<Object>(&keys::current(open.bucket, &open.upload.key), ReadLevel::Any)?;
+        if object.into_option().is_some_and(|object| object.record.head.modified < open.written()) {
+            let (name, key) = (&self.batch.buckets[&open.bucket].name, printable(&open.upload.key));
+            self.rebuilt.leave_out(|| {
+                format!("{name}/{key} may be outdated: a newer multipart upload of it is open")
+            });
+        }
         Ok(())
     }
 

@@ -1,6 +1,7 @@
 //! Finds the part files in the archive without any metadata.
 
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use futures_util::future::join;
 
@@ -11,15 +12,15 @@ use crate::store::Error;
 use crate::volume::PartTail;
 
 impl ArchiveTier {
-    /// Returns the part files of each archived object. The tail of a file is sent last, so files without one are left out.
+    /// Returns the part files of each archived object. They can be incomplete.
     #[doc(hidden)]
-    pub async fn inventory(&self) -> Result<BTreeMap<BlobId, Vec<BlobId>>, Error> {
+    pub async fn inventory(&self) -> Result<BTreeMap<BlobId, BTreeSet<BlobId>>, Error> {
         let (sender, mut pages) = tokio::sync::mpsc::channel::<Vec<String>>(1);
         let collect = async {
-            let mut objects = BTreeMap::<_, Vec<_>>::new();
+            let mut objects = BTreeMap::<_, BTreeSet<_>>::new();
             while let Some(names) = pages.recv().await {
-                for (id, blob) in names.iter().filter_map(|name| remote::ids_of_tail(name)) {
-                    objects.entry(id).or_default().push(blob);
+                for (id, blob) in names.iter().filter_map(|name| remote::ids_in(name)) {
+                    objects.entry(id).or_default().insert(blob);
                 }
             }
             objects

@@ -36,9 +36,9 @@ pub(in crate::store) fn tail(archived: BlobId, blob: BlobId) -> String {
     format!("{archived}/{blob}/tail")
 }
 
-/// Reverses [`tail`].
-pub(super) fn ids_of_tail(name: &str) -> Option<(BlobId, BlobId)> {
-    let (archived, blob) = name.strip_suffix("/tail")?.split_once('/')?;
+/// Returns the archived object and the part file that a slice or tail belongs to.
+pub(super) fn ids_in(name: &str) -> Option<(BlobId, BlobId)> {
+    let (archived, blob) = name.rsplit_once('/')?.0.split_once('/')?;
     archived.parse().ok().zip(blob.parse().ok())
 }
 
