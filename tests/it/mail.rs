@@ -128,9 +128,11 @@ async fn a_relay_that_refuses_everybody_is_reported_without_recipients() {
     let (fixture, relay) = with_mail_to(&["unknown1", "unknown2", "unknown3"]).await;
     let failure = run(&fixture.store, &relay).await.unwrap();
     assert!(failure.contains("550 no such user") && !failure.contains("unknown"), "{failure}");
-    let (fixture, relay) = with_mail_to(&["foreign"]).await;
-    assert!(run(&fixture.store, &relay).await.unwrap().contains("relay access denied"));
-    assert_eq!(waiting(&fixture.store).await, ["foreign@example.com"]);
+    for (name, reply) in [("foreign", "relay access denied"), ("exim", "relay not permitted")] {
+        let (fixture, relay) = with_mail_to(&[name]).await;
+        assert!(run(&fixture.store, &relay).await.unwrap().contains(reply));
+        assert_eq!(waiting(&fixture.store).await, [format!("{name}@example.com")]);
+    }
 }
 
 #[tokio::test]

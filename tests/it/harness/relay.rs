@@ -70,6 +70,7 @@ impl MailRelay {
             let reply = match line.strip_prefix("RCPT TO:<") {
                 Some(rest) if rest.starts_with("unknown") => format!("550 5.1.1 <{rest}: no such user"),
                 Some(rest) if rest.starts_with("busy") => "450 4.2.0 try later".to_owned(),
+                Some(rest) if rest.starts_with("exim") => "550 relay not permitted".to_owned(),
                 Some(rest) if rest.starts_with("foreign") => "554 5.7.1 relay access denied".to_owned(),
                 Some(rest) => {
                     rest.split('@').next().unwrap().clone_into(&mut to);

@@ -76,12 +76,14 @@ pub async fn send(settings: &MailSettings, mail: &OutgoingMail) -> Result<(), Ma
     Ok(())
 }
 
-const fn fault(phase: SmtpPhase, error: &mail_send::Error) -> MailFault {
+fn fault(phase: SmtpPhase, error: &mail_send::Error) -> MailFault {
     match (phase, error) {
         (SmtpPhase::Sender, _) => MailFault::Relay,
         (_, mail_send::Error::UnexpectedReply(reply)) => match (phase, reply.code, reply.esc) {
             // 530 asks for a login, and X.7.X is the subject "security or policy" of RFC 3463.
             (_, 530, _) | (_, 454 | 500.., [_, 7, _]) | (SmtpPhase::Content, 500.., _) => MailFault::Policy,
+            // Exim sends no enhanced status codes.
+            (_, 500.., [0, ..]) if reply.message.to_ascii_lowercase().contains("relay") => MailFault::Policy,
             (_, 500.., _) => MailFault::Recipient,
             _ => MailFault::Transient,
         },
