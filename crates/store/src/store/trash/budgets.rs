@@ -16,6 +16,7 @@ use tokio::sync::Mutex;
 
 use super::Trash;
 use super::entries::TrashEntry;
+use super::expiry::is_locked;
 use super::key_history::KeyHistory;
 use super::key_history::TrashStage;
 use super::pages::HistoryCursor;
@@ -101,7 +102,8 @@ impl BudgetSurvey {
             (size.entries, size.bytes) = (size.entries + 1, size.bytes + entry.counted_bytes());
         }
         self.dispensable.extend(history.dispensable(now));
-        self.oldest_purged.extend(history.in_stage(TrashStage::Purged).cloned());
+        self.oldest_purged
+            .extend(history.in_stage(TrashStage::Purged).filter(|entry| !is_locked(entry, now)).cloned());
     }
 
     /// Keeps the candidates that go first.

@@ -26,7 +26,7 @@ pub(super) const BATCH: usize = 500;
 const PARTS_PER_COMMIT: usize = 2000;
 
 /// Returns whether an entry has a lock in force that a failback has removed from the bucket, because the other site never got it.
-fn is_locked(TrashEntry { name, version }: &TrashEntry, now: Timestamp) -> bool {
+pub(super) fn is_locked(TrashEntry { name, version }: &TrashEntry, now: Timestamp) -> bool {
     name.id.has(TrashFlags::COMPARED) && version.record.body.is_locked(now, false)
 }
 

@@ -9,6 +9,7 @@ use std::collections::HashSet;
 use super::Trash;
 use super::budgets::cost;
 use super::entries::TrashEntry;
+use super::expiry::is_locked;
 use super::key_history::FileAt;
 use super::key_history::KeyHistory;
 use super::key_history::TrashStage;
@@ -40,6 +41,7 @@ impl KeyHistory {
         let temporary = (0..self.entries.len()).filter_map(|index| self.deleted_temporary(index));
         let others = (0..self.entries.len()).filter_map(|index| Some((index, at(index)?)));
         let mut found = Vec::from_iter(temporary.chain(others));
+        found.retain(|(_, change)| !change.dropped.iter().any(|entry| is_locked(entry, now)));
         found.sort_by(|(_, one), (_, other)| one.worth.total_cmp(&other.worth));
         // Neighbours of a dropped version stay in this round and gain worth, so the gaps grow evenly.
         let mut is_used = vec![false; self.entries.len()];
