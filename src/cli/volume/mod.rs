@@ -103,8 +103,8 @@ Examples:
     },
     /// Remove a drained volume
     #[command(after_help = "\
-The command fails while the volume has data that is missing on the others: drain it first. The
-files on the volume are not deleted.
+The command fails while the volume has data that is missing on the others: drain it first.
+Without --force, the metadata and the secrets on the volume are deleted.
 
 Examples:
   holdall volume remove /mnt/disk2

@@ -50,7 +50,10 @@ fn delete_from(disk: &dyn Disk, volume: &Volume) -> io::Result<()> {
     for name in names.iter().filter(|name| [KEY_FILE, CREDENTIALS_FILE].contains(&name.as_str())) {
         disk.remove(&root.join(name))?;
     }
-    remove_tree(&root.join(METADATA))?;
+    // A rebuild and the copy of a replica leave directories with an extension.
+    for name in names.iter().filter(|name| name.split('.').next() == Some(METADATA)) {
+        remove_tree(&root.join(name))?;
+    }
     disk.sync_dir(root)
 }
 
