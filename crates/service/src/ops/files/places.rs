@@ -138,28 +138,23 @@ impl FileLayer<'_> {
                     let name = Some(home::title(&share.bucket).to_owned());
                     places.teams.push(FileSpace { name, handed_over, ..self.space(&bucket, access).await? });
                 }
-                Some((owner, _)) => places.shared.push(ReceivedShare {
-                    id,
-                    bucket: share.bucket,
-                    key: share.key,
-                    access,
-                    owner_name: iam.profile(self.caller.account, &owner).await?.display_name,
-                    owner,
-                    of_team: false,
-                    group,
-                }),
                 None if share.key.is_empty() => places.teams.push(self.space(&bucket, access).await?),
-                None => {
-                    let (owner, bucket, key) =
-                        (bucket.files.team.unwrap_or_default(), share.bucket, share.key);
+                owner => {
+                    let (owner_name, owner, of_team) = match owner {
+                        Some((name, _)) => {
+                            (iam.profile(self.caller.account, &name).await?.display_name, name, false)
+                        }
+                        None => (None, bucket.files.team.unwrap_or_default(), true),
+                    };
+                    let (bucket, key) = (share.bucket, share.key);
                     places.shared.push(ReceivedShare {
                         id,
                         bucket,
                         key,
                         access,
                         owner,
-                        of_team: true,
-                        owner_name: None,
+                        of_team,
+                        owner_name,
                         group,
                     });
                 }
