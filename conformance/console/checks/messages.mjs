@@ -107,7 +107,7 @@ async function newVersion(visitor) {
   await given(visitor, { "Rules.txt": "old" }, "Rules.txt", "read");
   await visitor.click("Shared with me");
   await visitor.click("Actions for Rules.txt");
-  await visitor.until(async () => assert.deepEqual(await page.getByRole("menuitem").allInnerTexts(), ["Remove from my list", "Download", "Copy", "Details"]));
+  await visitor.until(async () => assert.deepEqual(await page.getByRole("menuitem").allInnerTexts(), ["Remove from my list", "Block sender", "Download", "Copy", "Details"]));
   await page.keyboard.press("Escape");
   await visitor.act("Plan.txt", "Upload a new version");
   await upload(visitor, "Plan final.txt", "the new plan");
