@@ -228,7 +228,6 @@ def listed_source(_: None) -> None:
         place = Place(folder / "first", ends)
         record = started(place, HOLDALL_IMPORT_SOURCE=f"http://127.0.0.1:{minio.port}", HOLDALL_IMPORT_ACCESS_KEY=holdall.ACCESS_KEY,
                          HOLDALL_IMPORT_SECRET_KEY=holdall.SECRET_KEY)
-        ask(minio.client(), "PUT", "/photos")
         for key in [f"img{separator}{number:02}" for separator in "-/" for number in range(25)] + ["a b", "img0", "z[1]", "z[2]", "ü"]:
             record.put(key, 1, minio.client())
         for key in ("c/../x", "img/105"):
