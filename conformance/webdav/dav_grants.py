@@ -136,6 +136,9 @@ def old_export(site: Site) -> None:
     site.place.type(f"holdall user delete {ann.name} --force")
     site.place.type("holdall apply before-handover/setup.toml", code=1)
     equal(iam(site, "list_access_keys", UserName=ann.name)["AccessKeyMetadata"], [], "the keys of the former owner")
+    site.place.type(f"holdall user delete {ann.name} --force")
+    site.visit("register", code=site.administer("POST", "invitations", home=True)["code"], name=ann.name, password="Namesake-pass1")
+    true("has registered" in site.place.type("holdall apply before-handover/setup.toml", code=1), "the namesake")
 
 
 def handover(site: Site, point: str = "") -> None:

@@ -45,7 +45,7 @@ pub(super) async fn record(
     login: &Login,
     key_ids: &[String],
 ) -> Result<(), Error> {
-    let (service, compromise) = (transaction.call.service, outdate_files(transaction, user).await?);
+    let (service, compromise) = (transaction.call.service, outdate_files(transaction, &user.name).await?);
     for id in key_ids {
         if let Some(key) = transaction.read(identity_keys::access_key(id)).await? {
             record_key(transaction, id, &key);
@@ -62,10 +62,10 @@ pub(super) async fn record(
 /// Keeps all files from before now from giving a secret to the name of a user.
 pub(super) async fn outdate_files(
     transaction: &mut IamTransaction<'_>,
-    user: &User,
+    name: &str,
 ) -> Result<Compromise, Error> {
     let (service, row) =
-        (transaction.call.service, identity_keys::compromised_user(transaction.call.account, &user.name));
+        (transaction.call.service, identity_keys::compromised_user(transaction.call.account, name));
     // Files can have the time of an earlier revocation, so it must not repeat after the clock was set back.
     let after_last =
         transaction.read::<Compromise>(row.clone()).await?.map_or(0, |last| last.0.as_millis() + 1);

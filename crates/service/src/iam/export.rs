@@ -17,6 +17,7 @@ use crate::config::setup_file::AccountEntry;
 use crate::config::setup_file::EntityEntry;
 use crate::config::setup_file::ProviderEntry;
 use crate::config::setup_file::SetupFile;
+use crate::config::site::is_mail_address;
 use crate::iam::Error;
 use crate::iam::IamService;
 use crate::iam::Name;
@@ -167,6 +168,11 @@ impl IamService {
         let profile = self.profile(account.id, &user.name).await?;
         if profile.display_name.is_some() || profile.email.is_some() {
             export.leave_out("display names and e-mail addresses");
+        }
+        if profile.has_chosen_name && is_mail_address(&user.name) {
+            export.leave_out(
+                "the check of e-mail addresses that people have chosen as user names, so review these users",
+            );
         }
         if profile.asks_first || !profile.blocked.is_empty() {
             export.leave_out("blocked senders, and the choice to accept shares first");

@@ -116,6 +116,24 @@ pub async fn hand_over(call: &IamContext<'_>, from: &Name, to: &Name) -> Result<
     Ok(handed)
 }
 
+/// Keeps the files from before the handover of a home from giving secrets to a name. Its entry is refused, so they would work
+/// without the limits of that entry.
+pub(crate) async fn outdate_entry(call: &IamContext<'_>, name: &Name, home: &str) -> Result<(), Error> {
+    call.change(async |transaction| {
+        transaction.may_only_read = true;
+        transaction.find::<User>(name).await?;
+        let handover =
+            transaction.read::<Compromise>(identity_keys::handed_over_home(call.account, home)).await?;
+        let last =
+            transaction.read::<Compromise>(identity_keys::compromised_user(call.account, name)).await?;
+        if last.map(|last| last.0) <= handover.map(|handover| handover.0) {
+            compromise::outdate_files(transaction, name).await?;
+        }
+        Ok(())
+    })
+    .await
+}
+
 /// The handover of one home.
 struct HomeTransfer<'a> {
     call: &'a IamContext<'a>,
@@ -225,8 +243,6 @@ impl HomeTransfer<'_> {
                 home::replace(call.service, &mut user, home);
                 transaction.put(&user);
                 login::put(transaction, &user.id, &login);
-                // The entry of this user in an earlier export is refused, so its keys would lack the limits of that entry.
-                compromise::outdate_files(transaction, &user).await?;
             }
             transaction.delete(row(&user));
             transaction.put_row(

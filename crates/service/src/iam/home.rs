@@ -56,6 +56,11 @@ pub(crate) fn title(bucket: &str) -> &str {
     parts.filter(|(name, id)| !name.is_empty() && id.len() == ID_CHARS).map_or(bucket, |(name, _)| name)
 }
 
+/// Returns whether a bucket is the first home of this user, and not that of a namesake.
+pub(crate) fn is_first_of(bucket: &str, user: &User) -> bool {
+    bucket.rsplit('-').next() == bucket_name(user, &user.id).rsplit('-').next()
+}
+
 fn bucket_name(user: &User, id: &str) -> String {
     let letter = |char: char| if char.is_ascii_alphanumeric() { char.to_ascii_lowercase() } else { '-' };
     let name: String = user.name.chars().take(NAME_CHARS_MAX).map(letter).collect();

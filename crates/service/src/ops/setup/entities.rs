@@ -19,6 +19,8 @@ use crate::iam::entity::HasPolicies;
 use crate::iam::entity::HasTags;
 use crate::iam::export;
 use crate::iam::group;
+use crate::iam::handover;
+use crate::iam::home;
 use crate::iam::inline;
 use crate::iam::login_profile;
 use crate::iam::oidc_provider;
@@ -100,7 +102,7 @@ impl SetupRun<'_> {
             let reason =
                 format!("{REFUSED} {home} was handed over; remove it from the entry and its policies");
             self.add_change("user", &wanted.name, &reason);
-            return self.former_owner(account, &name).await;
+            return self.former_owner((account, &name), home, wanted).await;
         }
         let current = match existing(user::get(&self.call("iam:GetUser", account)?, &name).await)? {
             Some(current) => {
@@ -138,13 +140,22 @@ impl SetupRun<'_> {
     }
 
     /// Creates the deleted former owner of a home, because other entries can name that user. It gets no password, key or permission.
-    async fn former_owner(&mut self, account: AccountId, name: &Name) -> Result<(), Error> {
-        if existing(user::get(&self.call("iam:GetUser", account)?, name).await)?.is_none() {
-            let new = user::CreateUserInput::named(name.clone());
-            user::create(&self.call("iam:CreateUser", account)?, &new).await?;
-            self.add_change("user", name, "created without credentials and permissions");
+    async fn former_owner(
+        &mut self,
+        (account, name): (AccountId, &Name),
+        home: &str,
+        wanted: &EntityEntry,
+    ) -> Result<(), Error> {
+        match existing(user::get(&self.call("iam:GetUser", account)?, name).await)? {
+            Some(current) if home::is_first_of(home, &current) => {}
+            Some(current) => self.refuse_namesake((account, name), &current, wanted).await?,
+            None => {
+                let new = user::CreateUserInput::named(name.clone());
+                user::create(&self.call("iam:CreateUser", account)?, &new).await?;
+                self.add_change("user", name, "created without credentials and permissions");
+            }
         }
-        Ok(())
+        handover::outdate_entry(&self.call("iam:UpdateUser", account)?, name, home).await
     }
 
     /// Gives a user the password and the home of its entry, where it has none.
