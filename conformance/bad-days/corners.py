@@ -67,6 +67,16 @@ def erase(_: None) -> None:
         equal(["photos/null" in line for line in audit.read_text().splitlines() if '"overwritten"' in line], [True], "the overwrites")
 
 
+@check("in shared mode, a setup file is compared with the present settings of a bucket")
+def applied_at_once(_: None) -> None:
+    with scratch() as (folder, ends):
+        place = Place(folder / "first", ends, shared=True)
+        started(place)
+        for keep in ("1d", "30d") * 3:
+            (place.folder / "setup.toml").write_text(f"[[bucket]]\nname = 'photos'\ntrash = '{keep}'\n")
+            true("1 change" in place.type("holdall apply setup.toml"), f"the change to {keep}")
+
+
 @check("erasing exactly one key keeps the others that begin with it")
 def erase_exactly(_: None) -> None:
     with scratch() as (folder, ends):

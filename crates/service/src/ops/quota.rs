@@ -170,9 +170,11 @@ impl Service {
         Error::with(error.code, format!("The request exceeds the bucket's quota of {limits}."))
     }
 
+    /// Returns the present row of a bucket. Requests of operators pass no gateway, which would refresh the cache of a shared database.
     pub(super) async fn bucket_by_name(&self, name: &str) -> Result<Arc<Bucket>, Error> {
         let missing = || Error::new(ErrorCode::NoSuchBucket);
         let name = BucketName::new(name).map_err(|_| missing())?;
+        self.store.refresh().await?;
         self.store.buckets().get(&name).await?.ok_or_else(missing)
     }
 

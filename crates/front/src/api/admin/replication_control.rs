@@ -183,6 +183,7 @@ impl ReplicationControl {
         target: &ReplicationTarget,
     ) -> Result<TargetKind, AdminError> {
         let name = BucketName::new(&target.bucket).map_err(|error| AdminError::invalid(error.to_string()))?;
+        store.refresh().await?;
         let bucket = store.buckets().get(&name).await?;
         let bucket = bucket.ok_or_else(|| AdminError::unknown(format!("there is no bucket {name}")))?;
         let has_lock = bucket.record.configuration::<BucketObjectLock>();
