@@ -293,6 +293,7 @@ async function temporary({ server }) {
   await ann.move("Work/own.tmp", "Work/", "own");
   await bo.move("Work/draft", "Work/", "x.tmp");
   await bo.move("Work/x.tmp", "Work/", "contract");
+  await bo.put("Work/db.bak");
   await server.call("DELETE", ann.home, "Work/db.bak", { credentials: bo.credentials });
   const changes = (await ann.activity("Work/")).filter((change) => !change.includes("saved"));
   assert.deepEqual(changes, ["Bo moved Work/x.tmp Work/contract", "Bo deleted Work/db.bak"]);

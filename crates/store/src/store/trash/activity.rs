@@ -1,6 +1,9 @@
 //! Derives who has changed which files from their versions and from the trash. So activity has no rows of its own: it is thinned out,
 //! purged and copied with them.
 
+use std::collections::HashMap;
+use std::collections::HashSet;
+
 use super::Trash;
 use super::entries::TrashEntry;
 use super::key_history::FileAt;
@@ -60,8 +63,6 @@ impl FileActivity {
         let (key, record, from) = (&entry.name.key, &entry.version.record, entry.renamed_from());
         let author = AuthorRole::Actor.read(record);
         let kind = match (entry.name.id.kind, from) {
-            // A program deletes its own temporary and lock files.
-            (TrashKind::Deleted, _) if is_temporary(key) && author == AuthorRole::Writer.read(record) => None,
             (TrashKind::Deleted, _) => Some(ActivityKind::Deleted),
             (_, Some(_)) => Some(ActivityKind::Moved),
             (TrashKind::Added | TrashKind::Removed, None) => {
@@ -78,6 +79,15 @@ impl FileActivity {
         };
         entry.is_removal().then(|| Self::of_version(key, record)).into_iter().chain(kind.map(change))
     }
+}
+
+/// Drops the changes of temporary and lock files. A file that several people have changed only has such a name.
+fn drop_own_temporaries(changes: &mut Vec<FileActivity>) {
+    let mut authors = HashMap::<_, HashSet<_>>::new();
+    for change in changes.iter().filter(|change| is_temporary(&change.key)) {
+        authors.entry(change.key.clone()).or_default().insert(change.author.clone());
+    }
+    changes.retain(|change| authors.get(&change.key).is_none_or(|authors| authors.len() > 1));
 }
 
 impl Trash<'_> {
@@ -108,10 +118,8 @@ impl Trash<'_> {
         let versions = self.version_rows(keys::versions_from(bucket, folder), after).await?;
         changes.extend(versions.iter().map(|(key, version)| FileActivity::of_version(key, &version.record)));
         let next = next.into_iter().chain(versions.get(PAGE - 1).map(|(key, _)| key.clone())).min();
-        changes.retain(|change| {
-            (change.kind == ActivityKind::Deleted || !is_temporary(&change.key))
-                && next.as_ref().is_none_or(|last| change.key <= *last)
-        });
+        changes.retain(|change| next.as_ref().is_none_or(|last| change.key <= *last));
+        drop_own_temporaries(&mut changes);
         Ok((changes, next))
     }
 }
