@@ -128,7 +128,9 @@ impl ArchivedRows<'_, '_> {
         let may_have_key = is_whole
             || damage.is_empty() && self.options.include_uploads && self.is_upload_without_gap(&parts)?;
         self.rebuilt.bad_files += damage.len() as u64;
-        damage.into_iter().for_each(|reason| self.rebuilt.leave_out(|| reason));
+        damage.into_iter().for_each(|reason| {
+            self.rebuilt.leave_out(|| format!("{reason}; its key may have an older version"))
+        });
         let entries =
             Vec::from_iter(parts.iter().zip(1..=u16::MAX).map(|(part, number)| entry_of(part, number)));
         let modified = parts.iter().map(|part| part.created).max().unwrap_or_default();
@@ -144,7 +146,7 @@ impl ArchivedRows<'_, '_> {
         if !is_whole {
             join_parts(&mut transaction, &mut object, &entries, &SystemEntropy);
             let (bucket, key, head) = (&owner.bucket_name, printable(&owner.key), &object.head);
-            let place = if may_have_key { "" } else { ", set aside" };
+            let place = if may_have_key { "" } else { ", set aside; its key may have an older version" };
             self.rebuilt.assume(|| {
                 format!("{bucket}/{key}: {} archived bytes, ETag {}{place}", head.size, head.etag)
             });
