@@ -129,7 +129,7 @@ has_synced_blocks() {
 
 join_garage() {
     wait_for "Garage on all three machines" connect_garage
-    # With the default of one worker that pauses, a machine that was away may never catch up with new writes.
+    # With the default of one worker that pauses, a machine that was unreachable may never catch up with new writes.
     garage worker set resync-worker-count 4 >/dev/null
     garage worker set resync-tranquility 0 >/dev/null
     if $replaces; then
