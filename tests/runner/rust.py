@@ -45,15 +45,23 @@ class Test:
     ignored: str | None = None  # the reason
     limit_factor: int = 1
 
+    def needs_own_session(self) -> bool:
+        """Returns whether the test must not queue behind the threads of all others; Linux shares the processors between sessions.
+
+        The simulator moves its clock only while none of its threads is runnable, and with a database each move has many round trips.
+        """
+        return self.name.startswith("simulator: ") and bool(self.variables())
+
     def variables(self) -> list[str]:
         """Returns the variables that the test needs."""
         return VARIABLE.findall(self.ignored or "")
 
 
-def execute(command: Sequence[str], limit: float) -> tuple[int | None, str]:
+def execute(command: Sequence[str], limit: float, has_own_session: bool) -> tuple[int | None, str]:
     """Runs a program and then kills its process group. Returns its exit code, or None at the limit, and its output."""
     with tempfile.TemporaryFile() as output:
-        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, process_group=0)
+        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+                                   start_new_session=has_own_session, process_group=None if has_own_session else 0)
         try:
             code: int | None = process.wait(limit)
         except subprocess.TimeoutExpired:
@@ -98,7 +106,7 @@ def attempt(test: Test, limit: float) -> list[Result]:
     if test.ignored is not None and not (test.variables() and all(map(os.environ.get, test.variables()))):
         return [Result(Verdict.SKIPPED, test.name, test.ignored.splitlines())]
     limit *= test.limit_factor
-    code, output = execute(test.command, limit)
+    code, output = execute(test.command, limit, test.needs_own_session())
     # A test may start its own program again, so the last summary counts.
     passed = int(([0, *PASSED.findall(output)])[-1])
     if code == 0 and passed == 1:
