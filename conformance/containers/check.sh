@@ -80,7 +80,10 @@ service)
         export HOLDALL_PACKAGES=$WORK/packages
         deploy/packages/build.sh "$HOLDALL_BIN" "$HOLDALL_PACKAGES"
     fi
-    setup/install.sh pebble:pebble
+    setup/install.sh pebble:pebble openssl:openssl certutil:libnss3-tools nextcloudcmd:nextcloud-desktop-cmd
+    CONFORMANCE_QUICK=1 setup/clients.sh console aws-cli
+    clients=${HOLDALL_CACHE:-$HOME/.cache/holdall}/clients
+    export PATH=$clients/python/bin:$clients/toolchain/bin:$PATH NODE_PATH=$clients/console/node_modules
     recommended=$(dpkg-deb --field "$HOLDALL_PACKAGES"/*_amd64.deb Recommends)
     use machine.sh "apt-get update; apt-get satisfy -y --no-install-recommends 'ca-certificates, $recommended'"
     "$python" $here/service_checks.py

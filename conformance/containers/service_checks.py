@@ -2,7 +2,6 @@
 
 import contextlib
 import http.client
-import json
 import os
 import pathlib
 import re
@@ -23,6 +22,7 @@ from deployed import run_in_order
 from deployed import store_objects
 from deployed import wait
 from process import exit_with
+from site_clients import Clients
 
 from s3 import Client
 
@@ -47,6 +47,8 @@ class Service:
 
     def __init__(self, machine: Machine):
         self.machine = machine
+        self.clients = Clients(SITE, machine.address)
+        self.link = self.root = ""
 
     def run(self, commands: str) -> str:
         return self.machine.run(commands, PATIENCE).strip()
@@ -107,14 +109,17 @@ class Service:
         equal(self.show("ActiveState"), "inactive", "the state of the unit")
         self.run(f"test -s {DATA}/holdall-volume.json; test -s /etc/holdall/secrets.env; test ! -e /usr/bin/holdall")
 
-    def fetch(self, port: int, trusted: str, path: str, document: dict[str, str] | None = None) -> str:
+    def fetch(self, port: int, trusted: str, path: str) -> str:
         """Returns the reply of the site, or an empty text if it has no certificate of this authority."""
         with contextlib.suppress(OSError), contextlib.closing(http.client.HTTPConnection(SITE, port)) as connection:
             plain = socket.create_connection((self.machine.address, port), PATIENCE)
             connection.sock = ssl.create_default_context(cadata=trusted).wrap_socket(plain, server_hostname=SITE)
-            connection.request("POST" if document else "GET", path, json.dumps(document) if document else None, {"content-type": "application/json"})
+            connection.request("GET", path)
             return connection.getresponse().read().decode()
         return ""
+
+    def is_served(self) -> bool:
+        return "installed" in self.fetch(443, self.root, "/status.php")
 
     def site(self) -> None:
         """Two commands make a site with a trusted certificate, and show the link for its first administrator only to root."""
@@ -122,17 +127,32 @@ class Service:
         self.run(f"rm -r /var/lib/holdall {AUTHORITY}")
         own = self.run("cat /srv/pebble.pem")
         wait("the authority", lambda: "CERTIFICATE" in self.fetch(15000, own, "/roots/0"))
-        root = self.fetch(15000, own, "/roots/0")
+        self.root = self.fetch(15000, own, "/roots/0")
         self.run("apt-get install -y ./holdall.deb")
         for url in (SITE, f"https://{SITE}/path", f'https://{SITE}"'):
             true(not self.machine.succeeds(f"holdall-setup '{url}'"), f"{url} is accepted")
         equal(self.run("dpkg --verify holdall"), "", "the changes after a refusal")
-        [code] = re.findall(rf"https://{SITE}/#/invitation/(\S+)", self.run(f"holdall-setup https://{SITE}"))
-        wait("the certificate", lambda: "installed" in self.fetch(443, root, "/status.php"))
+        [(self.link, code)] = re.findall(rf"(https://{SITE}/#/invitation/(\S+))", self.run(f"holdall-setup https://{SITE}"))
+        wait("the certificate", self.is_served)
         true(code not in self.run(f"holdall-setup https://{SITE}; {JOURNAL}"), "the link is shown again")
         equal(self.run(f"grep -qFe {code} /run/holdall.out; stat --format '%U %a' /run/holdall.out"), "root 600", "the access to the output")
-        session = json.loads(self.fetch(443, root, "/-/api/register", {"code": code, "name": "ann", "password": "First-pass1"}))
-        true(session["administrator"], "the first user is no administrator")
+
+    def browser(self) -> None:
+        """Chromium verifies the site, creates the administrator from the link, and transfers a file."""
+        self.clients.visit(self.link, self.root)
+
+    def programs(self) -> None:
+        """With credentials from the page, nextcloudcmd and aws-cli exchange files under the same name."""
+        self.clients.exchange()
+
+    def wrong_urls(self) -> None:
+        """A port that is in use leaves the site as it was, and a name without a certificate is reported."""
+        output = self.run(f"! holdall-setup https://{SITE}:14000 2>&1")
+        true("former settings again" in output and self.is_served(), output)
+        output = self.run("! holdall-setup https://wrong.example.test 2>&1")
+        true("no new certificate for wrong.example.test" in output, output)
+        self.run(f"holdall-setup https://{SITE}")
+        true(self.is_served(), "the former name has lost its certificate")
 
 
 def main() -> int:
@@ -145,7 +165,7 @@ def main() -> int:
         machine.boot()
         service = Service(machine)
         steps = [service.install, service.configure, service.previews, service.crashes, service.upgrade, service.unmounted, service.purge,
-                 service.site]
+                 service.site, service.browser, service.programs, service.wrong_urls]
         return run_in_order("service", steps, lambda: service.run(f"{JOURNAL} --lines 30"))
 
 
