@@ -4,7 +4,6 @@ import base64
 import contextlib
 import json
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
 
 import checks
 import kube
@@ -17,8 +16,11 @@ from deployed import run_in_order
 from deployed import shell
 from deployed import status_of
 from deployed import store_objects
+from deployed import succeeds
 from deployed import wait
 from kube import on_node
+from mixed_load import MIB
+from mixed_load import Load
 from process import exit_with
 
 from s3 import Client
@@ -27,6 +29,9 @@ CHART = "deploy/helm/holdall"
 VALUES = ("--set image.pullPolicy=Never,service.type=NodePort "
           "--set resources.limits.memory=512Mi,resources.requests.memory=512Mi,resources.requests.cpu=100m")
 RECORD = "configmap/holdall-deployment"
+# In holdall-volume.json. A later program raises it.
+RELEASED_FORMAT = 1
+LOAD_SECONDS = 45
 SITE = """
 [listen]
 public_url = "http://files.example.com"
@@ -44,13 +49,17 @@ def port(name: str) -> int:
     return int(get("service/holdall", f'.spec.ports[?(@.name=="{name}")].nodePort'))
 
 
-def connect(timeout: int = 30) -> Client:
+def connect() -> Client:
     secret = {name: base64.b64decode(value).decode() for name, value in json.loads(get("secret/holdall", ".data")).items()}
-    return Client(port("s3"), secret["HOLDALL_ACCESS_KEY"], secret["HOLDALL_SECRET_KEY"], timeout=timeout)
+    return Client(port("s3"), secret["HOLDALL_ACCESS_KEY"], secret["HOLDALL_SECRET_KEY"])
 
 
 def disk(pod: str = "holdall-0") -> str:
     return "/disks/" + get(f"pvc/volume-1-{pod}", ".spec.volumeName")
+
+
+def identity(field: str) -> object:
+    return json.loads(on_node(f"cat {disk()}/holdall-volume.json"))[field]
 
 
 def helm(arguments: str, given: str = "") -> None:
@@ -61,7 +70,7 @@ def expect_record() -> None:
     """Waits for the record of the present release, and compares it with the volume."""
     role = get("role/holdall-deployment", ".metadata.uid")
     wait("the record", lambda: role in get(RECORD, ".metadata.ownerReferences"))
-    equal(get(RECORD, ".data.deployment-id"), json.loads(on_node(f"cat {disk()}/holdall-volume.json"))["deployment_id"], "the record")
+    equal(get(RECORD, ".data.deployment-id"), identity("deployment_id"), "the record")
 
 
 def expect_refusal(pod: str, reason: str) -> None:
@@ -82,9 +91,10 @@ def uninstall() -> None:
 
 
 def released() -> None:
-    """The released chart installs."""
+    """The released chart installs the released program."""
     kube.start()
     helm(f"install holdall $WORK/released/{CHART} {VALUES} --set image.tag=released")
+    equal(identity("format"), RELEASED_FORMAT, "the format that HOLDALL_OLD_BIN writes")
     store_objects(connect())
 
 
@@ -109,6 +119,7 @@ def site() -> None:
          json.dumps({"config": SITE}))
     expect_objects(connect())
     expect_record()
+    true(identity("format") != RELEASED_FORMAT, "the volume still has the released format")
     host = {"Host": "files.example.com"}
     status, headers, _ = checks.http("GET", f"http://127.0.0.1:{port('s3')}/", headers=host | {"Accept": "text/html"}, follow=False)
     equal((status, headers.get_content_type()), (200, "text/html"), "the page of the net disk")
@@ -126,19 +137,13 @@ def commands() -> None:
 
 def load() -> None:
     """Mixed requests succeed under an enforced limit of 512 MiB."""
-    def work(number: int) -> None:
-        client = connect(PATIENCE)
-        for size in (100, 50_000, 3_000_000):
-            key, content = f"{number}/{size}", checks.random_bytes(size, number)
-            equal(client.request("PUT", f"/kept/{key}", body=content)[0], 200, "PUT")
-            equal(client.request("GET", f"/kept/{key}")[::2], (200, content), "GET")
-            equal([entry[0] for entry in client.list("kept", prefix=f"{number}/")], [key], "the listing")
-            equal(client.request("DELETE", f"/kept/{key}")[0], 204, "DELETE")
-
-    with ThreadPoolExecutor(16) as clients:
-        list(clients.map(work, range(16)))
-    memory = shell("kubectl exec holdall-0 -- cat /sys/fs/cgroup/memory.{max,events}").splitlines()
-    true({str(512 << 20), "oom_kill 0"} <= set(memory), f"the control group has {memory}")
+    root, node_port = connect(), port("s3")
+    summary = Load(lambda: Client(node_port, root.access_key, root.secret_key, timeout=PATIENCE)).run(LOAD_SECONDS)
+    limit, peak, *lines = shell("kubectl exec holdall-0 -- cat /sys/fs/cgroup/memory.{max,peak,events} /proc/1/status").splitlines()
+    values = {words[0]: words[1] for words in map(str.split, lines) if len(words) > 1}
+    print(f"{summary}; peak of the control group with its page cache {int(peak) // MIB} MiB, of the server {int(values['VmHWM:']) >> 10} MiB")
+    equal((limit, values["oom_kill"]), (str(512 * MIB), "0"), "the limit, and the kills for memory")
+    expect_objects(root)
     equal(get("pod/holdall-0", ".status.containerStatuses[*].restartCount"), "0 0", "the restarts")
 
 
@@ -151,6 +156,15 @@ def scale() -> None:
         equal(status_of(client, "/kept/small"), 200, "GET on a new connection")
         client.connection.close()
     shell(f"kubectl scale statefulset holdall --replicas 1; kubectl wait --for delete pod/holdall-1 --timeout {PATIENCE}s")
+
+
+def old_program() -> None:
+    """After a rollback across the format, the released program refuses the volume, and the steps of the README undo that."""
+    shell("helm rollback holdall 1")
+    wait("the refusal", lambda: succeeds("kubectl logs holdall-0 --container holdall | grep 'newer than this release'"))
+    helm("rollback holdall; kubectl delete pod holdall-0")
+    expect_objects(connect())
+    expect_record()
 
 
 def wrong_image() -> None:
@@ -196,7 +210,7 @@ def install() -> None:
     expect_record()
 
 
-STEPS = [released, upgrade, rollback, site, commands, load, scale, wrong_image, unmounted, new_claim, install]
+STEPS = [released, upgrade, rollback, site, commands, load, scale, old_program, wrong_image, unmounted, new_claim, install]
 
 if __name__ == "__main__":
     exit_with(lambda: run_in_order("chart", STEPS, kube.describe))
