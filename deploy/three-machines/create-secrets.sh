@@ -2,6 +2,7 @@
 # Creates the passwords, keys and certificates of a deployment in the folder `secrets`. Run it once, on one machine.
 set -euo pipefail
 cd "$(dirname "$0")"
+./check-machines.sh
 . ./machines.env
 umask 077
 
@@ -38,6 +39,7 @@ for_ceph() {
 
 for_garage() {
     cat >>"$work/passwords.env" <<END
+GARAGE_ADDRESSES=$M1,$M2,$M3
 GARAGE_CLUSTER_SECRET=$(openssl rand -hex 32)
 GARAGE_ACCESS_KEY=GK$(openssl rand -hex 12)
 GARAGE_SECRET_KEY=$(openssl rand -hex 32)

@@ -54,6 +54,16 @@ renew_member() {
     etcd_of_peers member add "$NAME" --peer-urls "https://$SELF:2380"
 }
 
+check_certificate() {
+    local host file=secrets/$CERTIFICATE
+    [ "$(openssl x509 -in "$file.crt" -noout -pubkey)" = "$(openssl pkey -in "$file.key" -pubout)" ] ||
+        fail "$file.key is not the key of the first certificate in $file.crt."
+    for host in "$DOMAIN" ${SITE:+"$SITE"}; do
+        [[ $(openssl x509 -in "$file.crt" -noout -checkhost "$host") = *"does match"* ]] ||
+            fail "$file.crt lacks the name $host. Replace the certificate, or correct machines.env."
+    done
+}
+
 install_programs() {
     if_changed package "${packages[0]}" -- dpkg --force-confold --install "${packages[0]}"
     cmp --silent garage /usr/local/bin/garage || install garage /usr/local/bin/garage
@@ -149,19 +159,27 @@ case $* in
     --replace) replaces=true ;;
     *) fail "Usage: setup.sh [--replace]" ;;
 esac
+./check-machines.sh
 . ./variables.sh
 [ "$STORE" = garage ] || fail "setup.sh needs STORE=garage in machines.env."
 grep -qs ^GARAGE_ secrets/passwords.env || fail "The secrets for Garage are missing. Run create-secrets.sh on one machine, and copy its folder."
 . secrets/passwords.env
+# The members of etcd, the keys of Garage and the certificate of the cluster belong to these addresses, in this order.
+[ "$GARAGE_ADDRESSES" = "$M1,$M2,$M3" ] ||
+    fail "The secrets are for the addresses $GARAGE_ADDRESSES. Write these into machines.env; a deployment cannot change them."
 . ./garage.env
 packages=(./holdall_*.deb)
 [[ ${#packages[@]} = 1 && -f ${packages[0]} && -f garage ]] || fail "$PWD must contain one package holdall_*.deb, and the program garage."
 [ ! -e /var/lib/holdall/data ] || fail "This machine has a deployment in /var/lib/holdall/data, whose settings would be replaced."
+if grep -s '^ *volumes *=' /etc/holdall/holdall.toml | grep -qvF '["/var/lib/holdall/data"]'; then
+    fail "/etc/holdall/holdall.toml names the volumes of another deployment, whose settings would be replaced."
+fi
 if [ -e /etc/holdall/secrets.env ] && ! grep -qxFf - /etc/holdall/secrets.env <<<"HOLDALL_MASTER_KEY=$MASTER_KEY"; then
     fail "/etc/holdall/secrets.env has another master key than $PWD/secrets. Use the folder with which this machine was set up."
 fi
 
 ./install-packages.sh
+check_certificate
 if ! $replaces && ! has_etcd_data && [ -n "$(own_member 5 2>/dev/null)" ]; then
     fail "The other machines know $NAME, but it has no data. Mount its disks, or run setup.sh --replace if they are lost."
 fi
@@ -169,6 +187,8 @@ install_programs
 # Debian's own etcd must not restart with the new settings before start_etcd.
 has_etcd_data || systemctl disable --quiet --now etcd
 ./configure.sh
+(set -a; . /etc/holdall/secrets.env; holdall config check /etc/holdall/holdall.toml) ||
+    fail "Holdall would not start with these settings. Correct them in $PWD, and run setup.sh again before its next restart."
 systemctl enable --quiet nftables
 systemctl reload-or-restart nftables
 sync --file-system /etc /usr /var/lib
