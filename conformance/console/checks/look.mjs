@@ -151,6 +151,8 @@ async function phone(visitor) {
   await page.getByRole("navigation", { name: "Places" }).getByRole("link", { name: "Recent" }).tap();
   await page.getByRole("heading", { name: "Recent" }).waitFor();
   assert.equal(await page.locator(".tabs [aria-current]").textContent(), "Recent");
+  await page.setViewportSize({ width: 360, height: 640 });
+  assert.ok((await page.locator(".tabs a", { hasText: "Photos" }).evaluate((tab) => tab.getBoundingClientRect().right)) <= 360, "the last tab is cut off");
 }
 
 /** @param {Visitor} visitor */

@@ -35,7 +35,7 @@ export function placeLinks() {
 }
 
 /** So many names fit beside each other on a phone. */
-const TABS = 4;
+const TABS = 5;
 
 /** The first places, at the bottom of a phone. @param {{ current: string }} properties */
 export const Tabs = ({ current }) => html`<nav class="tabs" aria-label=${t('places.title')}>
