@@ -48,6 +48,26 @@ async function keepsAttributes(visitor) {
 }
 
 /** @param {Visitor} visitor */
+async function keepsAcl(visitor) {
+  const { server } = visitor;
+  const [bucket, query] = ["edited-with-acl", { acl: "" }];
+  await server.call("PUT", bucket, "", { headers: { "x-amz-object-ownership": "ObjectWriter" } });
+  await server.call("DELETE", bucket, "", { query: { publicAccessBlock: "" } });
+  await server.fill(bucket, { "a.txt": "old" });
+  await visitor.go(`files/${bucket}/`);
+  const grants = async () => String((await server.call("GET", bucket, "a.txt", { query })).body).match(/<Grant>.*?<\/Grant>/g)?.sort();
+  const groups = ["AllUsers", "AuthenticatedUsers"].map((name) => `uri="http://acs.amazonaws.com/groups/global/${name}"`).join();
+  for (const [name, value, status] of /** @type {const} */ ([["x-amz-acl", "public-read", 200], ["x-amz-acl", "private", 403], ["x-amz-grant-read", groups, 200]])) {
+    await edit(visitor, "a.txt", value);
+    await server.call("PUT", bucket, "a.txt", { query, headers: { [name]: value } });
+    const before = await grants();
+    await save(visitor);
+    const anonymous = await fetch(`${server.url}${bucket}/a.txt`);
+    assert.deepEqual([await server.text(bucket, "a.txt"), await grants(), anonymous.status], [value, before, status]);
+  }
+}
+
+/** @param {Visitor} visitor */
 async function conflicts(visitor) {
   const { page, server, person: { home } } = visitor;
   await visitor.has({ "a.txt": "old", "a (2).txt": "taken", "b.txt": "" });
@@ -129,6 +149,7 @@ async function shared(visitor) {
 
 export const checks = [
   ["saving keeps byte order mark, line ends, headers, metadata, tags and encryption", keepsAttributes, { person: true }],
+  ["saving keeps the ACL that the object has at that time", keepsAcl],
   ["after another person's change or deletion, both texts are kept", conflicts, { person: true }],
   ["other encodings and long files are refused, and a cut preview is never saved", limits, { person: true }],
   ["unsaved text outlasts Escape and the end of the session", drafts, { person: true }],

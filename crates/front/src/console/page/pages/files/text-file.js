@@ -31,6 +31,21 @@ async function attributesOf(bucket, key, headers) {
   return attributes;
 }
 
+/** Headers that give an object its ACL again. There are none for the default ACL, or if the person may not read it. @param {string} bucket @param {string} key */
+async function grantsOf(bucket, key) {
+  const acl = await s3Document('GET', bucket, key, { query: { acl: '' }, cache: 'no-store' }).catch(error => (error.code === 'AccessDenied' ? null : Promise.reject(error)));
+  if (!acl) return {};
+  const [grants, owner] = [elements(acl, 'Grant'), value(elements(acl, 'Owner')[0], 'ID')];
+  // A bucket without ACLs reports the default one, but refuses it in headers.
+  if (grants.every(grant => value(grant, 'ID') === owner && value(grant, 'Permission') === 'FULL_CONTROL')) return {};
+  const headers = new Headers();
+  for (const grant of grants) {
+    const grantee = value(grant, 'URI') ? `uri="${value(grant, 'URI')}"` : `id="${value(grant, 'ID')}"`;
+    headers.append(`x-amz-grant-${value(grant, 'Permission').replace('_', '-')}`, grantee);
+  }
+  return Object.fromEntries(headers);
+}
+
 /** Returns `null` for all but text in UTF-8, the only encoding that browsers write. @param {ArrayBuffer} bytes */
 function decode(bytes) {
   try {
@@ -79,7 +94,8 @@ export const isConflict = error => [404, 412].includes(error?.status) || error?.
 export async function writeText(bucket, key, file, text) {
   // Tags and metadata change without a new ETag, so they are read again.
   const { headers } = await s3('HEAD', bucket, key, { cache: 'no-store' });
-  await put(bucket, key, contentOf(file, text), { ...(await attributesOf(bucket, key, headers)), 'if-match': file.etag });
+  const [attributes, grants] = await Promise.all([attributesOf(bucket, key, headers), grantsOf(bucket, key)]);
+  await put(bucket, key, contentOf(file, text), { ...attributes, ...grants, 'if-match': file.etag });
 }
 
 /** Names that are tried for a copy. Each try sends the text. */
