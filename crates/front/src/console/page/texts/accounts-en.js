@@ -34,7 +34,7 @@ export default {
     confirmedHint: ({ email }) => `You can now use ${email} to sign in, and to get a new password.`,
     toFiles: 'Go to my files',
     resetEnds: 'A new password ends your sessions, and the links and access keys that you created with the old one.',
-    resetEnded: 'Your links and access keys from the old password have ended. To use one again, save the link under “My links”, or enable the key under “My account”.',
+    resetEnded: 'Your links and access keys from the old password have ended. To use one again, renew the link under “My links”, or enable the key under “My account”.',
   },
   refusal: {
     wrongOwnPassword: 'The password is wrong.',

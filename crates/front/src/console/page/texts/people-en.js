@@ -44,7 +44,7 @@ export default {
     firstPasswordHint: 'The user chooses another one at the first sign-in.',
     changed: 'Changed',
     changePassword: 'Change password',
-    changePasswordHint: 'A new password ends the links and access keys that you created with the old one. To use a link again, choose “Change” in “My links” and save. To use a key again, activate it on this page.',
+    changePasswordHint: 'A new password ends the links and access keys that you created with the old one. To use links again, choose “Renew links” in “My links”. To use a key again, activate it on this page.',
     oldPassword: 'Current password',
     home: 'Home folder',
     quota: ({ unit }) => `Quota in ${unit}`,

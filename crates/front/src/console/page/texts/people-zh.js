@@ -41,7 +41,7 @@ export default {
     firstPasswordHint: '用户首次登录时需要更换密码。',
     changed: '更改时间',
     changePassword: '更改密码',
-    changePasswordHint: '更改密码后，使用旧密码创建的链接和访问密钥将失效。如需继续使用，请在“我的分享”中修改并保存链接，或在本页启用密钥。',
+    changePasswordHint: '更改密码后，使用旧密码创建的链接和访问密钥将失效。如需继续使用，请在“我的分享”中重新启用链接，或在本页启用密钥。',
     oldPassword: '当前密码',
     home: '个人文件夹',
     quota: ({ unit }) => `配额（${unit}）`,
