@@ -119,6 +119,7 @@ async function jobsAndTargets(visitor) {
   const { page } = visitor;
   await visitor.go("jobs");
   await visitor.click("More for scrub");
+  assert.doesNotMatch(await page.innerText("#main"), /administration\.job_/, "a job has no description");
   await visitor.click("Limit the rate");
   await page.getByLabel("Most bytes in a second").fill("50 MB");
   await visitor.click("Save");

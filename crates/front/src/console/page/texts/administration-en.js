@@ -278,6 +278,8 @@ export default {
     job_rescue: 'Takes lost parts from the second site or a backup',
     job_health: 'Examines disks, engines, jobs and targets for the metrics',
     'job_recovery-metrics': 'Measures the trash, the backups and the second site',
+    job_files: 'Finishes the moves, copies, deletions and restores of folders',
+    job_heartbeat: 'Tells the other servers that this one is running',
     job_restore: 'Brings buckets back to an earlier state',
     job_site: 'Keeps the second site equal to this one',
     job_trash: 'Deletes files that have been in the trash long enough',

@@ -278,6 +278,8 @@ export default {
     job_rescue: '从备用站点或备份取回丢失的数据',
     job_health: '检查磁盘、引擎、任务和目标，并更新指标',
     'job_recovery-metrics': '统计回收站、备份和备用站点',
+    job_files: '完成文件夹的移动、复制、删除和恢复',
+    job_heartbeat: '告知其他服务器本服务器正在运行',
     job_restore: '将存储桶恢复到之前的状态',
     job_site: '使备用站点与本站点保持一致',
     job_trash: '删除回收站中已到期的文件',
