@@ -85,7 +85,7 @@ export const State = ({ state, isGood }) => html`<span class=${`badge ${isGood ?
 
 /** Texts of a description list. Lines without a value are left out. @param {{ lines: [string, any][] }} properties */
 export const Facts = ({ lines }) =>
-  html`<dl class="facts">${lines.map(([name, value]) => value !== null && value !== undefined && value !== '' && html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`;
+  html`<dl class="facts">${lines.map(([name, value]) => (value === 0 || Boolean(value)) && html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`;
 
 const UNITS = ['', 'KB', 'MB', 'GB', 'TB', 'PB'];
 
