@@ -70,6 +70,7 @@ export default {
     empty: 'This file is empty.',
     none: 'There is no preview for this kind of file.',
     beginning: 'This is only the beginning of the file.',
+    badArchive: 'This archive is damaged, encrypted, or too large or unusual to be read here. Download it to open it.',
     download: 'This file cannot be shown here. Download it to open it.',
     noFiles: 'There are no files here.',
     up: 'Up one level',

@@ -18,7 +18,7 @@ const SHOWN_MAX = 2000;
 /** @param {{ error: any }} properties */
 function Pending({ error }) {
   if (!error) return html`<p class="loading">${t('common.loading')}</p>`;
-  return error.code && error.code !== 'InvalidRange' ? html`<${Trouble} error=${error} />` : html`<${Empty} icon="archive" title=${t('preview.download')} />`;
+  return error.code && error.code !== 'InvalidRange' ? html`<${Trouble} error=${error} />` : html`<${Empty} icon="archive" title=${t('preview.badArchive')} />`;
 }
 
 /** The keys in a folder with their sizes, folders first. @param {Member[]} all @param {string} folder */
