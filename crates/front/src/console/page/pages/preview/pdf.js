@@ -23,8 +23,8 @@ async function draw(pdf, number, canvas, signal) {
   const page = await pdf.getPage(number);
   signal.throwIfAborted();
   const { width, height } = page.getViewport({ scale: 1 });
-  // People magnify a page with their fingers, so it has more pixels than the screen.
-  const scale = Math.min((1.5 * canvas.clientWidth * Math.max(devicePixelRatio, 2)) / width, Math.sqrt(PIXELS_MAX / (width * height)));
+  // People magnify a page with their fingers, so it has more pixels than the screen. With more than twice as many, thin strokes drop out.
+  const scale = Math.min((canvas.clientWidth * Math.max(1.5 * devicePixelRatio, 2)) / width, Math.sqrt(PIXELS_MAX / (width * height)));
   Object.assign(canvas, { width: width * scale, height: height * scale });
   const task = page.render({ canvas, viewport: page.getViewport({ scale }) });
   signal.addEventListener('abort', () => {
