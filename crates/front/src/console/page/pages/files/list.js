@@ -103,8 +103,8 @@ export function List({ entries, place, selection, sort, setSort, note, more, dat
   /** @param {Entry} entry */
   const row = entry => {
     const date = entry.modified && html`<${ShortTime} date=${entry.modified} />`;
-    const when = dateTitle && html`<span class="on-phone">${date} · </span>`;
     const by = entry.author && !isMe(entry.author) && html` · <bdi>${authorName(entry.author)}</bdi>`;
+    const when = dateTitle && html`<span class="on-phone">${date}${by} · </span>`;
     const amount = entry.isFolder ? '' : entry.isDeleted ? t('files.wasDeleted') : size(entry.size);
     return html`${selection && checkCell(selection, entry)}
       <td class="name-cell">
