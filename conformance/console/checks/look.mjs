@@ -166,7 +166,7 @@ async function teamNames(visitor) {
   for (const [address, title, inner] of [["trash", "Trash", label], ["files", "All buckets", "R&D <i>"], ["buckets", "Bucket settings", label]]) {
     await visitor.go(address);
     await titled(title);
-    await page.getByRole("searchbox").fill(address === "trash" ? bucket : "r&d");
+    await page.getByRole("searchbox").fill("r&d");
     await visitor.click(label);
     await titled(inner);
   }

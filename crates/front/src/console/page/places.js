@@ -96,6 +96,9 @@ export function useTeamNames(only) {
   return useCallback((/** @type {string} */ bucket) => (teamName(bucket) ? `${teamName(bucket)} (${bucket})` : bucket), [managed, teams]);
 }
 
+/** Buckets of the team folders that `useTeamNames` has loaded, by the beginning of their names. @param {string} start in lower case */
+export const teamsNamed = start => [...managed.names.keys()].filter(bucket => teamName(bucket)?.toLowerCase().startsWith(start));
+
 /** Tells all lists, and the bar of used space, that files have changed. */
 export function filesChanged() {
   fileListeners.forEach(listener => listener());

@@ -1,7 +1,7 @@
 /** The trash: buckets that have one, deleted buckets, and the files in the trash of one bucket. */
 import { html, useEffect, useState } from '../../vendor/preact.js';
 import { count, dateTime, duration, size } from '../../format.js';
-import { isOrdinary, useTeamNames } from '../../places.js';
+import { isOrdinary, teamsNamed, useTeamNames } from '../../places.js';
 import { confirm, Dialog, Empty, Field, Form, notify, openDialog, Page, Table, Time, useLoad } from '../../ui.js';
 import { admin, each, Refusal, useChange, useRefresh, words } from './api.js';
 
@@ -54,9 +54,23 @@ function Buckets() {
     <${BucketList} key=${prefix} prefix=${prefix} labelOf=${labelOf} />`;
 }
 
+/** Team folders that a search finds by name. Each takes a request. */
+const TEAMS_MAX = 20;
+
+/** Loads the trash of the team folders whose names begin with a text. The server searches only the names of buckets. @param {string} prefix */
+function useTeamTrash(prefix) {
+  const buckets = teamsNamed(prefix).filter(bucket => !bucket.startsWith(prefix)).slice(0, TEAMS_MAX);
+  return useLoad(async signal => {
+    const replies = await Promise.all(buckets.map(prefix => admin('GET', 'trash', undefined, { signal, query: { prefix } })));
+    return replies.flatMap(reply => reply.buckets);
+  }, [buckets.join()]);
+}
+
 /** @param {{ prefix: string, labelOf: (bucket: string) => string }} properties */
 function BucketList({ prefix, labelOf }) {
   const { data, error, reload, buttons } = usePages('trash', prefix ? { prefix } : {});
+  const teams = useTeamTrash(prefix);
+  const rows = [...(teams.data ?? []), ...(data?.buckets ?? [])];
   // Who guesses this address means the own trash.
   useEffect(() => void (error?.code === 'AccessDenied' && isOrdinary() && location.replace('#/deleted')), [error]);
   const restores = useLoad(signal => admin('GET', 'restores', undefined, { signal }), []);
@@ -69,11 +83,11 @@ function BucketList({ prefix, labelOf }) {
     { title: words('restore'), cell: trash => trash.deleted && html`<button aria-label=${words('restoreOf', { name: trash.bucket })}
       onClick=${() => restoreBucket(trash, () => [reload(), restores.reload()])}>${words('restore')}</button>` },
   ];
-  const hasDeleted = data?.buckets.some((/** @type {any} */ trash) => trash.deleted);
+  const hasDeleted = rows.some(trash => trash.deleted);
   const recent = restores.data?.restores.slice(-5).reverse() ?? [];
-  return html`<${Refusal} error=${error ?? restores.error} />
-    ${data?.buckets.length === 0 && !data.next && html`<${Empty} icon="trash" title=${words(prefix ? 'noBuckets' : 'noTrash')}>${!prefix && html`<code>holdall bucket trash BUCKET --keep 7d</code>`}<//>`}
-    ${data?.buckets.length > 0 && html`<${Table} label=${words('trash')} columns=${hasDeleted ? columns : columns.slice(0, -1)} rows=${data.buckets} />`}
+  return html`<${Refusal} error=${error ?? teams.error ?? restores.error} />
+    ${data && teams.data && rows.length === 0 && !data.next && html`<${Empty} icon="trash" title=${words(prefix ? 'noBuckets' : 'noTrash')}>${!prefix && html`<code>holdall bucket trash BUCKET --keep 7d</code>`}<//>`}
+    ${rows.length > 0 && html`<${Table} label=${words('trash')} columns=${hasDeleted ? columns : columns.slice(0, -1)} rows=${rows} />`}
     ${buttons}
     ${recent.length > 0 && html`<h2>${words('restores')}</h2><ul class="list">${each(recent, describeRestore)}</ul>`}`;
 }
