@@ -1,4 +1,6 @@
 // Files that look like those of people: photos, a PDF, odd names, and a home that is full of them.
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 
 /** @typedef {import("./visitor.mjs").Visitor} Visitor */
 
@@ -52,6 +54,27 @@ async function paint([seed, width, height]) {
 /** A JPEG; by default one of 12 megapixels. @param {Visitor} visitor @param {number} seed */
 export const photo = async ({ page }, seed, width = 4000, height = 3000) =>
   Buffer.from(await page.evaluate(paint, /** @type {[number, number, number]} */ ([seed, width, height])), "base64");
+
+/** A small file with the metadata of a camera. */
+export const seed = (/** @type {string} */ name) => readFileSync(`${process.env.HOLDALL_SOURCE}/tests/fuzz/seeds/capture/${name}`);
+
+/** Gives a JPEG the EXIF data of the seed, with another day. @param {Buffer} jpeg @param {string} day */
+export function takenOn(jpeg, day) {
+  const dated = Buffer.from(seed("photo.jpg").toString("latin1").replace("2015:06:07", day), "latin1");
+  const start = dated.indexOf("Exif") - 4;
+  return Buffer.concat([jpeg.subarray(0, 2), dated.subarray(start, start + 2 + dated.readUInt16BE(start + 2)), jpeg.subarray(2)]);
+}
+
+const PACK = `import io, json, sys, zipfile
+zipfile.ZIP64_LIMIT, out = int(sys.argv[1]), io.BytesIO()
+with zipfile.ZipFile(out, "w") as archive:
+    for name, content in json.load(sys.stdin):
+        archive.writestr(name, bytes(content["data"]), 0 if name.endswith("jpg") else 8)
+sys.stdout.buffer.write(out.getvalue())`;
+
+/** An archive from Python. @param {Record<string, string | Buffer>} files */
+export const zipOf = (files, isZip64 = false) =>
+  execFileSync("python3", ["-c", PACK, isZip64 ? "1" : "1000000000"], { input: JSON.stringify(Object.entries(files).map(([name, content]) => [name, Buffer.from(content)])) });
 
 /** A PDF with these objects, which are numbered from 1. @param {string[]} objects */
 function pdfOf(objects) {

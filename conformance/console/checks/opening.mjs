@@ -1,22 +1,10 @@
 // Office documents, ZIP files, earlier versions and deleted folders.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { guestAt, PHONE } from "../guest.mjs";
-import { photo, REPORT } from "../samples.mjs";
+import { photo, REPORT, zipOf } from "../samples.mjs";
 
 /** @typedef {import("../visitor.mjs").Visitor} Visitor */
-
-const PACK = `import io, json, sys, zipfile
-zipfile.ZIP64_LIMIT, out = int(sys.argv[1]), io.BytesIO()
-with zipfile.ZipFile(out, "w") as archive:
-    for name, content in json.load(sys.stdin):
-        archive.writestr(name, bytes(content["data"]), 0 if name.endswith("jpg") else 8)
-sys.stdout.buffer.write(out.getvalue())`;
-
-/** An archive from Python. @param {Record<string, string | Buffer>} files */
-const zipOf = (files, isZip64 = false) =>
-  execFileSync("python3", ["-c", PACK, isZip64 ? "1" : "1000000000"], { input: JSON.stringify(Object.entries(files).map(([name, content]) => [name, Buffer.from(content)])) });
 
 /** @param {Visitor} visitor @param {string} key */
 const linkTo = async ({ server, person }, key) => (await server.api("POST", "share-links", { bucket: person.home, key, access: "read" }, person.credentials)).token;
@@ -60,7 +48,7 @@ async function archives(visitor) {
     assert.equal((await downloaded(reader, "Extract this file"))[1], "the note");
   }
   await visitor.click("Next file");
-  await visitor.sees("Download it to open it");
+  await visitor.sees("This archive is damaged");
 }
 
 /** Changes each byte of an archive in three ways. @param {Visitor} visitor */

@@ -1,19 +1,9 @@
 // The timeline of photos.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { PHONE } from "../guest.mjs";
-import { photo } from "../samples.mjs";
+import { photo, seed, takenOn } from "../samples.mjs";
 
 /** @typedef {import("../visitor.mjs").Visitor} Visitor */
-
-const seed = (/** @type {string} */ name) => readFileSync(`${process.env.HOLDALL_SOURCE}/tests/fuzz/seeds/capture/${name}`);
-
-/** Gives a JPEG the EXIF data of the seed, with another day. @param {Buffer} jpeg @param {string} day */
-function takenOn(jpeg, day) {
-  const dated = Buffer.from(seed("photo.jpg").toString("latin1").replace("2015:06:07", day), "latin1");
-  const start = dated.indexOf("Exif") - 4;
-  return Buffer.concat([jpeg.subarray(0, 2), dated.subarray(start, start + 2 + dated.readUInt16BE(start + 2)), jpeg.subarray(2)]);
-}
 
 /** Waits for these headings, names and labels. @param {Visitor} visitor @param {string[]} expected */
 const shows = (visitor, ...expected) =>
