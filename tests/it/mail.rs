@@ -110,6 +110,19 @@ async fn sealed_mail_outlasts_an_outage_of_the_relay_and_a_restart() {
 }
 
 #[tokio::test]
+async fn an_outage_is_reported_until_the_relay_accepts_a_mail() {
+    let Some(clock) = TestClock::take() else { return };
+    let (fixture, relay) = with_mail_to(&["ann"]).await;
+    relay.set_down(true);
+    run(&fixture.store, &relay).await.unwrap();
+    clock.advance(100 * HOUR);
+    assert!(run(&fixture.store, &relay).await.is_some() && waiting(&fixture.store).await.is_empty());
+    relay.set_down(false);
+    fixture.store.mail().add(&to("ann")).await.unwrap();
+    assert_eq!(run(&fixture.store, &relay).await, None);
+}
+
+#[tokio::test]
 async fn refused_recipients_stop_no_other_mail_and_deferred_mail_expires() {
     let Some(clock) = TestClock::take() else { return };
     let (fixture, relay) = with_mail_to(&["unknown", "busy", "ann"]).await;

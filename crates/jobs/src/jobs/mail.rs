@@ -38,8 +38,8 @@ const ATTEMPTS_MAX: usize = 8;
 /// Mails in a row after whose failure the relay is suspected rather than their recipients.
 const SUSPICIOUS_FAILURES: u32 = 3;
 
-/// Time for which the status reports a failure, unless the relay accepts a mail.
-const REPORTED_FOR: Duration = Duration::from_secs(24 * 3600);
+/// Time for which the status reports such a suspicion. A proven fault is reported until the relay accepts a mail.
+const SUSPECTED_FOR: Duration = Duration::from_secs(24 * 3600);
 
 /// Sends the queued mail. It counts as failed while the relay does.
 pub struct MailJob {
@@ -138,8 +138,8 @@ fn pause_after(attempts: u32) -> Duration {
 /// Returns the reason for the status, if the relay seems to fail.
 fn problem(history: RelayHistory, now: Timestamp) -> Option<String> {
     let (time, cause) = history.last_failure?;
-    let is_failing = history.is_at_fault || history.failed_mails >= SUSPICIOUS_FAILURES;
-    (is_failing && now.distance(time) < REPORTED_FOR).then_some(cause)
+    let is_suspected = history.failed_mails >= SUSPICIOUS_FAILURES && now.distance(time) < SUSPECTED_FOR;
+    (history.is_at_fault || is_suspected).then_some(cause)
 }
 
 impl Job for MailJob {
