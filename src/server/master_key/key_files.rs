@@ -15,6 +15,7 @@ use crate::server::Error;
 use holdall_core::config::Credentials;
 use holdall_core::crypto::KeyRing;
 use holdall_core::sys::disk::read_private_file;
+use holdall_core::sys::disk::read_text_file;
 use holdall_core::sys::disk::replace_private_file;
 use holdall_core::sys::disk::would_lock_out_owner;
 use holdall_store::store::KEY_FILE;
@@ -33,8 +34,9 @@ pub(in crate::server) fn check_user(volumes: &[PathBuf]) -> Result<(), Error> {
     }
 }
 
+/// Ignores the mode of the file: one that others may read is replaced, so its keys must be in the ring by then.
 fn read(volume: &Path) -> Option<Vec<u8>> {
-    hex::decode(read_private_file(&volume.join(KEY_FILE)).ok()??.trim()).ok()
+    hex::decode(read_text_file(&volume.join(KEY_FILE)).ok()?.trim()).ok()
 }
 
 /// Returns the content of the first file with the most keys. Damaged files come last.
@@ -53,9 +55,7 @@ pub(super) fn with_later_keys(
 ) -> (KeyRing, Vec<PathBuf>) {
     let (ids, mut ring, mut unopened) = (own.ids(), own.clone(), Vec::new());
     for volume in volumes {
-        let Some(stored) = read(volume).filter(|stored| KeyRing::count_in(stored) > ids.len()) else {
-            continue;
-        };
+        let Some(stored) = read(volume) else { continue };
         match open(&stored, credentials) {
             Ok(later) if later.extends(&ring) => ring = later,
             Ok(known) if known.ids().iter().all(|id| ring.ids().contains(id)) => {}
@@ -63,7 +63,7 @@ pub(super) fn with_later_keys(
             Ok(other) if other.ids().first() == ids.first() => ring = ring.following(&other).following(&ring),
             // The ring of another deployment, such as that of a standby before it joined.
             Ok(_) => {}
-            Err(_) => unopened.push(volume.clone()),
+            Err(_) => unopened.extend((KeyRing::count_in(&stored) > ids.len()).then(|| volume.clone())),
         }
     }
     (ring, unopened)

@@ -128,13 +128,22 @@ fn a_rotation_after_a_rollback_of_the_metadata_takes_the_later_key_back() {
 
 #[test]
 fn the_keys_of_another_history_only_decrypt() {
+    for (rotations, mode) in [(2, 0o600), (1, 0o600), (2, 0o660)] {
+        meet_another_history(rotations, mode);
+    }
+}
+
+fn meet_another_history(rotations: usize, mode: u32) {
     let ([own, other], entropy, none) =
         ([(); 2].map(|()| TempDir::new().unwrap()), seeded(), keys(None, None));
     let both = CredentialFiles { roots: vec![own.path().into(), other.path().into()], may_generate: true };
     let (meta, diverged) = (open(&own), open(&other));
     load_or_generate(&meta, &both, &none, &entropy).unwrap();
     let current = rotate(&meta, &places(&own), &none, &entropy).unwrap();
-    let [_, foreign] = [(); 2].map(|()| rotate(&diverged, &places(&other), &none, &entropy).unwrap());
+    let rings = Vec::from_iter((0..rotations).map(|_| rotate(&diverged, &places(&other), &none, &entropy)));
+    let foreign = rings.last().unwrap().as_ref().unwrap();
+    let permissions = std::os::unix::fs::PermissionsExt::from_mode(mode);
+    std::fs::set_permissions(other.path().join(KEY_FILE), permissions).unwrap();
     let ids = load_or_generate(&meta, &both, &none, &entropy).unwrap().ring.ids();
     assert_eq!(ids.last(), current.ids().last());
     assert!(foreign.ids().iter().all(|id| ids.contains(id)));
