@@ -81,12 +81,13 @@ impl Membership {
         let slots = self.slots_without(&members, volume, None);
         self.commit_without_volume(&mut last_revision, (slots, roster), volume)?;
         // A volume that is given up by force keeps everything, because its data may have to be salvaged.
-        if !force && let Err(error) = self.delete_secrets(slot) {
-            tracing::warn!(%volume, %error, "the removed volume may still have metadata and secrets");
-        }
+        let deleted = if force { Ok(()) } else { self.delete_secrets(slot) };
         self.detach_removed(slot);
         tracing::info!(%volume, "the volume was removed");
-        Ok(())
+        deleted.map_err(|error| {
+            let text = format!("{} was removed, but it may still have metadata and secrets ({error}); delete its path from storage.volumes, and keep the disk safe", slot.path().display());
+            crate::resources::Error::unavailable(text).into()
+        })
     }
 
     /// Replaces a volume by a new one. An unreachable volume is removed, if the caller has found it dispensable.

@@ -3,6 +3,8 @@
 use std::io;
 use std::sync::Arc;
 
+use zeroize::Zeroizing;
+
 use super::METADATA;
 use super::Membership;
 use super::change::WRITE_TIMEOUT;
@@ -10,6 +12,7 @@ use crate::local::VolumeSlot;
 use crate::resources::Error;
 use crate::sys::disk::Disk;
 use crate::sys::disk::create_private_file;
+use crate::sys::disk::read_text_file;
 use crate::sys::disk::remove_tree;
 use crate::sys::timer;
 use crate::volume::Volume;
@@ -19,6 +22,8 @@ pub const KEY_FILE: &str = "master-key.hex";
 
 /// Name of the file with generated root credentials.
 pub const CREDENTIALS_FILE: &str = "credentials.toml";
+
+const SECRET_FILES: [&str; 2] = [KEY_FILE, CREDENTIALS_FILE];
 
 impl Membership {
     /// Writes the private files that a volume lacks.
@@ -34,20 +39,34 @@ impl Membership {
         })
     }
 
-    /// Deletes the secrets and the metadata of a removed volume. It can have the last copy of a secret, so the voters get them first.
+    /// Deletes the secrets and the metadata of a removed volume, if a voter has a copy of each secret.
     pub(super) fn delete_secrets(&self, removed: &VolumeSlot) -> Result<(), Error> {
         let members = self.parts.members();
         let voters = members.roster().voters().filter_map(|voter| members.slot(voter.volume));
-        let given = Vec::from_iter(voters.map(|slot| self.give_private_files(slot)));
-        given.into_iter().reduce(Result::or).unwrap_or_else(|| Err(Error::unavailable("no volume votes")))?;
+        let copies = voters.flat_map(|slot| self.give_private_files(slot).and_then(|()| secrets_on(slot)));
+        let copies = Vec::from_iter(copies.flatten());
+        if let Some((name, _)) = secrets_on(removed)?.iter().find(|secret| !copies.contains(secret)) {
+            return Err(Error::unavailable(format!("no other volume has the same {name}")));
+        }
         let disk = Arc::clone(&self.disk);
         on_volume(removed, "delete its secrets", move |volume| delete_from(disk.as_ref(), volume))
     }
 }
 
+/// Returns the names and the contents of the files with secrets that a volume has.
+fn secrets_on(slot: &VolumeSlot) -> Result<Vec<(&'static str, Zeroizing<String>)>, Error> {
+    on_volume(slot, "read its secrets", |volume| {
+        let read = |name| match read_text_file(&volume.root().join(name)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+            text => Some(text.map(|text| (name, Zeroizing::new(text)))),
+        };
+        SECRET_FILES.into_iter().filter_map(read).collect()
+    })
+}
+
 fn delete_from(disk: &dyn Disk, volume: &Volume) -> io::Result<()> {
     let (root, names) = (volume.root(), disk.list(volume.root())?);
-    for name in names.iter().filter(|name| [KEY_FILE, CREDENTIALS_FILE].contains(&name.as_str())) {
+    for name in names.iter().filter(|name| SECRET_FILES.contains(&name.as_str())) {
         disk.remove(&root.join(name))?;
     }
     // A rebuild and the copy of a replica leave directories with an extension.
@@ -58,11 +77,11 @@ fn delete_from(disk: &dyn Disk, volume: &Volume) -> io::Result<()> {
 }
 
 /// Runs `work` in the threads of a volume, if its disk is mounted.
-fn on_volume(
+fn on_volume<T: Send + 'static>(
     slot: &VolumeSlot,
     action: &str,
-    work: impl FnOnce(&Volume) -> io::Result<()> + Send + 'static,
-) -> Result<(), Error> {
+    work: impl FnOnce(&Volume) -> io::Result<T> + Send + 'static,
+) -> Result<T, Error> {
     let (id, volume) = (slot.id(), slot.volume());
     let (done, result) = crossbeam_channel::bounded(1);
     slot.pool.start(move || {

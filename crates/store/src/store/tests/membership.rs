@@ -157,6 +157,20 @@ async fn a_drained_volume_takes_no_copies_and_can_be_removed_when_empty() {
 }
 
 #[tokio::test]
+async fn a_removal_keeps_and_reports_the_only_copy_of_a_key() {
+    let fixture = Fixture::new(3, 2);
+    let id = VolumeId::from_bytes([2; 16]);
+    let files = [0, 1, 2].map(|number| fixture.root(number).join(crate::store::KEY_FILE));
+    for (file, key) in files.iter().zip(["00", "01", "02"]) {
+        crate::sys::disk::create_private_file(file, key.as_bytes()).unwrap();
+    }
+    fixture.store.volumes().drain(id, false).await.unwrap();
+    let failure = fixture.store.volumes().remove(id, false).await.unwrap_err().to_string();
+    assert!(failure.contains("was removed, but") && files.iter().all(|file| file.exists()), "{failure}");
+    assert_eq!(fixture.store.volumes().list().len(), 2);
+}
+
+#[tokio::test]
 async fn a_drain_that_leaves_too_few_volumes_is_refused() {
     let fixture = Fixture::new(2, 2);
     let refused = fixture.store.volumes().drain(VolumeId::from_bytes([1; 16]), false).await.unwrap_err();
