@@ -218,6 +218,11 @@ impl JobControl {
         self.shared.lock().own_rate = rate;
     }
 
+    #[cfg(test)]
+    pub(super) fn own_rate(&self) -> u64 {
+        self.shared.lock().own_rate
+    }
+
     /// Returns whether an operator has requested a pass since the last call. A requested pass runs at full
     /// speed.
     pub fn take_request(&self) -> bool {

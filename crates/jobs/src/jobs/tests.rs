@@ -212,6 +212,19 @@ async fn a_requested_scrub_finds_deleted_copies() {
     assert_eq!(fixture.repairs().len(), 1);
 }
 
+#[tokio::test]
+async fn a_scrub_limits_its_rate_only_beside_clients() {
+    for has_client in [false, true] {
+        let fixture = Fixture::new(1, 1);
+        let _request = has_client.then(|| fixture.store.client_activity().enter());
+        let control = JobControl::new("scrub", 0, Arc::default(), Arc::new(SystemClock));
+        let mut scrub =
+            ScrubJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock), Duration::from_secs(3600));
+        scrub.step(&control).await.unwrap();
+        assert_eq!(control.own_rate() > 0, has_client);
+    }
+}
+
 /// A scrub continues after a restart.
 #[tokio::test]
 async fn a_scrub_continues_after_a_restart() {

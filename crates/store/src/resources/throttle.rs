@@ -42,8 +42,14 @@ struct State {
 impl ClientActivity {
     /// Returns whether a client operation is in progress or has just ended.
     pub fn is_busy(&self) -> bool {
+        self.was_busy_within(IDLE_AFTER)
+    }
+
+    /// Returns whether a client operation is in progress or has ended within this time.
+    #[doc(hidden)]
+    pub fn was_busy_within(&self, time: Duration) -> bool {
         let state = self.state.lock();
-        state.in_progress > 0 || state.last_end.is_some_and(|last_end| timer::since(last_end) < IDLE_AFTER)
+        state.in_progress > 0 || state.last_end.is_some_and(|last_end| timer::since(last_end) < time)
     }
 
     /// Counts a client operation until the returned guard is dropped.

@@ -1,6 +1,7 @@
 //! Scrub: reads every copy on every volume and every metadata replica completely and verifies the checksums,
-//! so that damage is found while other copies are good. A pass is spread over days, unless an operator
-//! requests one. In shared mode, one server reads every referenced part from the part store instead.
+//! so that damage is found while other copies are good. Idle volumes are read in one stretch, so that their disks
+//! can sleep afterwards. Beside clients, a pass is spread over days, unless an operator has requested it.
+//! In shared mode, one server reads every referenced part from the part store instead.
 //!
 //! Blob ids are random, so half of the directories contain about half of the bytes. From this the job
 //! estimates the total size and the speed it needs.
@@ -42,6 +43,9 @@ const PARALLEL: usize = 3;
 
 /// Minimum speed in bytes per second. With little data, a pass needs not be spread further.
 const RATE_MIN: u64 = 4 << 20;
+
+/// Time without a client after which the volumes count as idle.
+const IDLE_TIME: Duration = Duration::from_secs(60);
 
 /// Percentage of the interval in which a pass should finish. The rest is a reserve.
 const MARGIN_PERCENT: u64 = 80;
@@ -108,7 +112,9 @@ impl ScrubJob {
             pass.is_begun = true;
             control.begin(pass.progress());
         }
-        control.set_own_rate(if control.is_urgent() { 0 } else { pass.rate(self.interval.get()) });
+        let is_idle =
+            !self.store.is_distributed() && !self.store.client_activity().was_busy_within(IDLE_TIME);
+        control.set_own_rate(if control.is_urgent() || is_idle { 0 } else { pass.rate(self.interval.get()) });
         let store = &self.store;
         let reads = join_all(pass.lanes.iter_mut().map(|lane| lane.read_batch(store, control))).await;
         for read in reads {
