@@ -22,6 +22,7 @@ mod credentials;
 mod default_buckets;
 pub mod doctor;
 pub(crate) mod engines;
+mod erasure_check;
 mod error;
 mod events;
 mod first_administrator;
@@ -193,6 +194,7 @@ pub(crate) fn system_machine() -> Result<Machine, Error> {
 }
 
 fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, StartupBanner), Error> {
+    erasure_check::check()?;
     let sources = sign_in::sources(config.sign_in.clone())?;
     let config = &open_files::limit_connections(
         config.clone(),
