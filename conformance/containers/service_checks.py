@@ -63,7 +63,7 @@ class Service:
     def install(self) -> None:
         """The package installs and starts, and keeps its secret out of the journal."""
         self.run("apt-get install -y ./holdall.deb; systemctl enable --now holdall")
-        self.run(f"holdall status --credentials {DATA}/credentials.toml")
+        self.run("holdall status")
         equal(self.run(f"stat --format %U /proc/{self.show('MainPID')}"), "holdall", "the user of the server")
         true(self.connect().secret_key not in self.run(JOURNAL), "the journal has the secret key")
 

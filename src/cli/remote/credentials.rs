@@ -18,6 +18,9 @@ type RootKeys = (String, Secret);
 /// File in which `holdall serve` without arguments stores generated credentials.
 const DEFAULT_FILE: &str = "./data/credentials.toml";
 
+/// The same for the service of the packages.
+const PACKAGED_FILE: &str = "/var/lib/holdall/data/credentials.toml";
+
 /// Returns the root credentials: from the given file, from the environment, or those that the server has generated.
 pub(super) fn find(file: Option<&Path>) -> anyhow::Result<RootKeys> {
     if let Some(file) = file {
@@ -34,10 +37,12 @@ pub(super) fn find(file: Option<&Path>) -> anyhow::Result<RootKeys> {
     }
 }
 
-/// Returns the credentials of a server that was started in this directory without arguments, or else of that in the address file.
+/// Returns the credentials of a server that was started in this directory without arguments, or else of that in the address file,
+/// or else of the packaged service if the user may read them.
 fn generated() -> anyhow::Result<Option<RootKeys>> {
     match (read(Path::new(DEFAULT_FILE))?, address_file::credentials_file()) {
         (None, Some(file)) => read(&file),
+        (None, None) => Ok(read(Path::new(PACKAGED_FILE)).ok().flatten()),
         (found, _) => Ok(found),
     }
 }
