@@ -297,7 +297,8 @@ impl StartupBanner {
             writeln!(f, "  {:<12} {scheme}://{}/dav/", "WebDAV", reachable(address))?;
         }
         if let Some(address) = self.console {
-            writeln!(f, "  {:<12} {scheme}://{}  (open it in a browser)", "console", reachable(address))?;
+            let advice = if self.public_url.is_none() { "  (open it in a browser)" } else { "" };
+            writeln!(f, "  {:<12} {scheme}://{}{advice}", "console", reachable(address))?;
         }
         if let Some(url) = &self.public_url {
             writeln!(f, "  {:<12} {url}  (must lead to {})", "site", self.address)?;
