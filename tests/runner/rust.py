@@ -15,6 +15,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -150,6 +151,7 @@ def main() -> int:
     parser.add_argument("--needing", metavar="NAME")
     chosen = parser.parse_args()
     os.environ.setdefault("HOLDALL_TEST_ON_ROOT", directory_on_root())
+    os.environ.setdefault("HOLDALL_TEST_PEBBLE", shutil.which("pebble") or "")
     tests = discover(chosen.artifacts.read_text(encoding="utf-8"), pathlib.Path("Cargo.toml").read_text(encoding="utf-8"))
     # Many tests wait for timers and disks, so there are more of them than processors.
     # Tests that need a store share it, and one of them compares a listing of all its objects.

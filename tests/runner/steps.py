@@ -97,7 +97,7 @@ STEPS = [
     Step("server", f"cargo test {FEATURES} --no-run --test tidy", kind=Kind.BUILD, limit=BUILD_LIMIT),
     Step("build", f"cargo test {FEATURES} --no-run --message-format=json-render-diagnostics >{ARTIFACTS}", kind=Kind.BUILD,
          load=1.5, needs=("server",), limit=BUILD_LIMIT),
-    Step("cargo", WITH_POSTGRES + RUST, TEST, load=2, needs=("build",), limit=3600),
+    Step("cargo", WITH_POSTGRES + RUST, TEST, load=2, needs=("build",), packages=("pebble:pebble",), limit=3600),
     # It shares the processors with the build and the Rust tests, so it has their limit. Each case has a limit of its own.
     Step("s3-tests", "s3-tests/run.sh", TEST, needs=("server",), packages=("git:git",), limit=3600),
     # The drills of several databases need failpoints.
@@ -159,7 +159,7 @@ STEPS = [
     clients("start", EXTRA),
     clients("thumbnails", EXTRA, packages=("vips:libvips-tools", "ffmpeg:ffmpeg", "exiftool:libimage-exiftool-perl", "strace:strace",
                                           "lowriter:libreoffice-writer", "localc:libreoffice-calc", "loimpress:libreoffice-impress",
-                                          "pdftotext:poppler-utils")),
+                                          "lomath:libreoffice-math", "pdftotext:poppler-utils")),
     clients("installs", EXTRA, suites="temporary/packages", packages=("jq:jq", "curl:curl")),
     clients("s3cmd", EXTRA),
     clients("s5cmd", EXTRA),

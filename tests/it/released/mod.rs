@@ -3,7 +3,7 @@
 //! `tests/fixtures/released` has a directory for each release, and a README.md that describes how to add one.
 
 mod accounts;
-mod admin;
+pub mod admin;
 mod aws_answers;
 mod candidates;
 mod data;

@@ -3,6 +3,7 @@
 #[path = "../../../crates/core/src/tls/tests/authority.rs"]
 #[allow(dead_code, reason = "the unit tests use more of it")]
 pub mod authority;
+mod renewal;
 mod tunnel;
 
 use std::fs;
