@@ -28,7 +28,10 @@ impl Converter {
             | (_, b"ftyp", b"heic" | b"heix" | b"heim" | b"heis" | b"hevc" | b"mif1" | b"msf1" | b"avif") => {
                 Some(Self::Vips)
             }
-            (b"\x1a\x45\xdf\xa3", ..) | (_, b"ftyp" | b"moov" | b"mdat" | b"wide", _) => Some(Self::Ffmpeg),
+            (b"\x1a\x45\xdf\xa3", ..)
+            | (_, b"ftyp" | b"moov" | b"mdat" | b"wide" | b"free" | b"skip" | b"pnot", _) => {
+                Some(Self::Ffmpeg)
+            }
             (b"PK\x03\x04" | b"\xd0\xcf\x11\xe0" | b"{\\rt", ..) => Some(Self::Office),
             _ => None,
         }
