@@ -6,6 +6,7 @@ use futures_util::stream;
 use super::ThumbnailSize;
 use super::child;
 use super::child::ThumbnailError;
+use super::program::Converter;
 use super::task::ThumbnailTask;
 
 /// Formats, the software that they need, and a grey square in HEVC, which phones write and some distributions leave out.
@@ -42,6 +43,14 @@ pub async fn advice() -> Vec<String> {
             lines.push(format!("{name} of {formats}: {}", explained(&error, software, size)));
         }
     }
+    // Without this library, the conversion succeeds.
+    let office = Converter::Office.find().and_then(|program| program.canonicalize().ok());
+    if office.is_some_and(|program| !program.with_file_name("libsmlo.so").exists()) {
+        lines.push(
+            "formulas are missing from documents; install LibreOffice Math (Debian: libreoffice-math)"
+                .to_owned(),
+        );
+    }
     lines
 }
 
@@ -51,7 +60,7 @@ fn explained(error: &ThumbnailError, software: &str, size: ThumbnailSize) -> Str
         ThumbnailError::NoSandbox(_) => {
             format!("{error}; use Linux 5.13 or later, with Landlock and seccomp allowed")
         }
-        ThumbnailError::NoScratch(_) => error.to_string(),
+        ThumbnailError::NoScratch(_) | ThumbnailError::Crowded => error.to_string(),
         ThumbnailError::BadFile if size == ThumbnailSize::Document => {
             format!("a sample fails; install {software}")
         }

@@ -1,11 +1,9 @@
 //! The server's side of the child processes that make a thumbnail.
 
 use std::io;
-use std::os::unix::process::ExitStatusExt as _;
-use std::process::Child;
+use std::sync::LazyLock;
 use std::sync::OnceLock;
 use std::time::Duration;
-use std::time::Instant;
 
 use bytes::Bytes;
 use futures_util::Stream;
@@ -14,11 +12,12 @@ use futures_util::stream;
 use tokio::io::AsyncBufReadExt as _;
 use tokio::io::AsyncReadExt as _;
 use tokio::io::AsyncWriteExt as _;
-use tokio::io::BufReader;
 use tokio::net::unix::pipe;
 
 use super::FILE_BYTES_MAX;
 use super::ThumbnailSize;
+use super::process::AnsweringChild;
+use super::process::spawn;
 use super::program::Converter;
 use super::program::SIGNATURE_BYTES;
 use super::task::CONVERTED_BYTES_MAX;
@@ -26,7 +25,6 @@ use super::task::ThumbnailTask;
 pub use super::task::serve;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
-use crate::sys::confine;
 use crate::sys::scratch;
 use crate::sys::scratch::ScratchDirectory;
 use crate::sys::timer;
@@ -42,18 +40,6 @@ const ANSWER_BYTES_MAX: u64 = 32 << 20;
 
 /// Time between two measurements of a scratch directory.
 const WATCH_INTERVAL: Duration = Duration::from_millis(20);
-
-/// SIGHUP, SIGINT, SIGQUIT and SIGTERM, which only an operator or a service manager sends.
-const STOP_SIGNALS: [i32; 4] = [1, 2, 3, 15];
-
-/// SIGKILL, which the kernel also sends at the limit of CPU time.
-const KILL_SIGNAL: i32 = 9;
-
-/// Exit status of ffmpeg after it has caught a signal.
-const SIGNALLED_STATUS: i32 = 255;
-
-/// Longest wait for the exit of a child that has closed its output.
-const EXIT_WAIT: Duration = Duration::from_secs(2);
 
 /// Memory of the machine in bytes.
 static MACHINE_BYTES: OnceLock<u64> = OnceLock::new();
@@ -78,6 +64,8 @@ pub(super) enum ThumbnailError {
     Exhausted,
     #[error("its process was killed")]
     Killed,
+    #[error("{} is filling up, perhaps through another program", scratch::PARENT)]
+    Crowded,
     #[error("no directory can be created in {parent}: {0}", parent = scratch::PARENT)]
     NoScratch(io::Error),
     #[error("the program {0} is not installed")]
@@ -90,42 +78,6 @@ pub(super) enum ThumbnailError {
     Process(#[from] io::Error),
 }
 
-/// A child that ends when the request ends.
-pub(super) struct RunningChild {
-    child: Child,
-    /// The earliest time at which one thread can have used up the CPU time.
-    cpu_end: Instant,
-}
-
-impl RunningChild {
-    /// Fails if a child that has closed its output was killed from outside.
-    pub(super) async fn check_not_killed(&mut self) -> Result<(), ThumbnailError> {
-        let closed = timer::now();
-        while self.child.try_wait()?.is_none() && timer::since(closed) < EXIT_WAIT {
-            timer::sleep(Duration::from_millis(1)).await;
-        }
-        let is_killed = self.child.try_wait()?.is_some_and(|status| match status.signal() {
-            Some(KILL_SIGNAL) => closed < self.cpu_end,
-            Some(signal) => STOP_SIGNALS.contains(&signal),
-            None => status.code() == Some(SIGNALLED_STATUS),
-        });
-        if is_killed { Err(ThumbnailError::Killed) } else { Ok(()) }
-    }
-}
-
-impl Drop for RunningChild {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
-
-/// A child with its standard output.
-pub(super) struct AnsweringChild {
-    pub(super) process: RunningChild,
-    pub(super) output: BufReader<pipe::Receiver>,
-}
-
 /// Allows thumbnails, with a quarter of the machine's memory for all children. The running program must have [`SUBCOMMAND`].
 pub fn enable(machine_memory_bytes: u64) {
     MACHINE_BYTES.get_or_init(|| machine_memory_bytes);
@@ -136,8 +88,11 @@ pub(super) fn is_enabled() -> bool {
 }
 
 /// Returns how many thumbnails can be made at the same time. On a small machine, one photo or film needs the whole quarter.
+/// A processor stays free for requests, which would otherwise wait for the time slice of a child.
 pub fn at_once() -> u32 {
-    if MACHINE_BYTES.get().is_some_and(|&bytes| bytes < 3 << 30) { 1 } else { 2 }
+    static PROCESSORS: LazyLock<usize> =
+        LazyLock::new(|| std::thread::available_parallelism().map_or(1, usize::from));
+    if *PROCESSORS <= 2 || MACHINE_BYTES.get().is_some_and(|&bytes| bytes < 3 << 30) { 1 } else { 2 }
 }
 
 /// Makes the thumbnail of a file. `reopen` returns the file from an offset on.
@@ -171,6 +126,10 @@ pub async fn run<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
             WARNING.call_once(|| tracing::warn!(%error, "some formats get no previews"));
             Ok(Rendering::Unsupported)
         }
+        Err(error @ ThumbnailError::Crowded) => {
+            tracing::warn!(%error, "the conversion of a document was cancelled");
+            Err(Error::new(ErrorCode::ServiceUnavailable))
+        }
         Err(ThumbnailError::Storage(error)) => Err(error),
         Err(ThumbnailError::Process(error)) => {
             tracing::error!(%error, "the process for a thumbnail has failed");
@@ -185,7 +144,7 @@ pub(super) async fn make<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     reopen: impl AsyncFnOnce(u64) -> Result<S, Error>,
     mut task: ThumbnailTask,
 ) -> Result<Vec<u8>, ThumbnailError> {
-    // It is deleted after the child has ended.
+    // It is deleted after the child was killed.
     let scratch = (task.size == ThumbnailSize::Document)
         .then(ScratchDirectory::create)
         .transpose()
@@ -206,7 +165,7 @@ async fn overflow(scratch: Option<&ScratchDirectory>, bytes_max: u64) -> Thumbna
     while scratch.growth().is_ok_and(|bytes| bytes <= bytes_max) {
         timer::sleep(WATCH_INTERVAL).await;
     }
-    if scratch.has_more_than(bytes_max / 2) { ThumbnailError::Exhausted } else { ThumbnailError::Killed }
+    if scratch.has_more_than(bytes_max / 2) { ThumbnailError::Exhausted } else { ThumbnailError::Crowded }
 }
 
 /// Selects the program of the task, and passes the file to a new child.
@@ -267,19 +226,6 @@ async fn send(
         length -= bytes.len() as u64;
     }
     Ok(())
-}
-
-/// Starts a child, and sends it its first line. Returns it with its standard input.
-pub(super) async fn spawn(line: &str, cpu_seconds: u64) -> io::Result<(AnsweringChild, pipe::Sender)> {
-    // The kernel counts CPU time in ticks, so the limit can come a little early.
-    let cpu_end = timer::now() + Duration::from_secs(cpu_seconds - 1);
-    let mut process = RunningChild { child: confine::start_child(SUBCOMMAND)?, cpu_end };
-    let pipes = process.child.stdin.take().zip(process.child.stdout.take());
-    let (input, output) = pipes.ok_or(io::Error::from(io::ErrorKind::BrokenPipe))?;
-    let mut input = pipe::Sender::from_owned_fd(input.into())?;
-    let output = BufReader::new(pipe::Receiver::from_owned_fd(output.into())?);
-    input.write_all(line.as_bytes()).await?;
-    Ok((AnsweringChild { process, output }, input))
 }
 
 /// Returns a child that waits for its file, and its standard input.

@@ -10,6 +10,7 @@ pub mod capture;
 pub mod child;
 mod colour;
 mod jpeg;
+mod process;
 mod program;
 mod render;
 mod task;

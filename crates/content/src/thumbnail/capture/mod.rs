@@ -20,8 +20,9 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::net::unix::pipe;
 
 use super::child;
-use super::child::AnsweringChild;
 use super::child::ThumbnailError;
+use super::process;
+use super::process::AnsweringChild;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::sys::timer;
@@ -97,7 +98,7 @@ impl CaptureReader {
     ) -> Result<Capture, ThumbnailError> {
         let (mut child, mut input) = match self.0.take() {
             Some(running) => running,
-            None => child::spawn(GREETING, CPU_SECONDS).await?,
+            None => process::spawn(GREETING, CPU_SECONDS).await?,
         };
         input.write_all(format!("{file_bytes}\n").as_bytes()).await?;
         while let Some(line) = (&mut child.output).lines().next_line().await? {
