@@ -48,7 +48,7 @@ FROM slim AS full
 # With the packages -nogui of LibreOffice, spreadsheets do not load.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libvips-tools libheif1 ffmpeg librados2 \
-        libreoffice-writer libreoffice-calc libreoffice-impress \
+        libreoffice-writer libreoffice-calc libreoffice-impress libreoffice-math \
         fonts-liberation2 fonts-crosextra-carlito fonts-wqy-microhei \
     && rm -rf /var/lib/apt/lists/*
 

@@ -34,9 +34,11 @@ overrides:
     # For previews of HEIC, AVIF, TIFF, films and documents.
     recommends:
       - ffmpeg
+      - fonts-crosextra-carlito
       - fonts-liberation2
       - libreoffice-calc
       - libreoffice-impress
+      - libreoffice-math
       - libreoffice-writer
       - libvips-tools
     depends:
@@ -50,6 +52,7 @@ overrides:
       - /usr/bin/ffmpeg
       - libreoffice-calc
       - libreoffice-impress
+      - libreoffice-math
       - libreoffice-writer
       - vips-heif
       - vips-tools
