@@ -195,6 +195,10 @@ def capture_dates(_: None) -> None:
         for name in pictures:
             site.draw(name, 64, 48)
         site.shell(f"exiftool -q -m '-EXIF:DateTimeOriginal=2001:09:09 01:46:40' {' '.join(pictures)}")
+        (site.folder / "comment").write_text("a" * 190_000)
+        site.shell("exiftool -q -m '-EXIF:UserComment<=comment' -o long.heic a.heic; "
+                   "exiftool -q -m -EXIF:DateTimeOriginal= '-EXIF:ModifyDate=2001:09:09 01:46:40' -o modified.heic a.heic")
+        pictures += ["long.heic", "modified.heic"]
         for name in films:
             # The header of the MOV follows some MB of frames.
             site.shell(f"{FILM} -metadata creation_time=2001-09-09T01:46:40Z {'-c:v rawvideo -pix_fmt uyvy422' * ('mov' in name)} {name}")
@@ -338,6 +342,26 @@ def stored(_: None) -> None:
         site.command("backup", "restore", str(site.folder / "backup"), *site.server.volumes)
         site.server.start()
         equal(site.ask("grey.mp4"), None, "the preview after a restore")
+
+
+@check("damaged previews in the only replica of the metadata stop no commit, no backup and no start")
+def damaged_previews(_: None) -> None:
+    with gallery() as site:
+        site.shell("vips gaussnoise noise.jpg 48 48")
+        first, data = site.thumbnail("noise.jpg") or b"", site.folder / "data"
+        site.server.stop()
+        site.server.start()
+        site.server.stop()
+        [file] = [path for path in data.glob("meta/*.*") if first[-50:-10] in path.read_bytes()]
+        file.write_bytes(file.read_bytes().replace(first[-50:-10], bytes(40)))
+        # Each start adds a table, and four of them cause a compaction.
+        for _start in range(6):
+            site.server.start()
+            site.put("other", b"a")
+            site.server.stop()
+        site.server.start()
+        site.command("backup", "create", str(site.folder / "backup"))
+        equal(site.ask("noise.jpg"), first)
 
 
 @check("the operator lets the server try bad files again")

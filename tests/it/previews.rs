@@ -7,6 +7,7 @@ use holdall_engines::meta::Transaction;
 use holdall_engines::meta::keys::SystemRow;
 use holdall_engines::meta::records::PreviewChunk;
 use holdall_engines::meta::records::StoredCapture;
+use holdall_engines::meta::transfer::RawBytes;
 use holdall_store::store::Object;
 use holdall_store::store::fixture::Fixture;
 use holdall_store::store::fixture::body;
@@ -24,9 +25,11 @@ async fn with_file() -> (Fixture, Object) {
     (fixture, version)
 }
 
+/// Returns the content of all chunks without their padding.
 fn chunks(fixture: &Fixture) -> Vec<u8> {
     let rows = fixture.meta.scan::<PreviewChunk>(&SystemRow::PreviewChunk.row(), None, 1000).unwrap();
-    rows.into_iter().flat_map(|(_, chunk)| chunk.record.0).collect()
+    let unpadded = |bytes: &[u8]| bytes[..=bytes.iter().rposition(|byte| *byte != 0).unwrap()].to_vec();
+    rows.into_iter().flat_map(|(_, chunk)| unpadded(&chunk.record.0.0)).collect()
 }
 
 #[tokio::test]
@@ -42,7 +45,8 @@ async fn only_the_data_key_of_the_file_opens_its_preview() {
         assert_eq!(previews.get(&right).await.unwrap(), Some(content));
         assert_eq!(previews.get(&wrong).await.unwrap(), None);
     }
-    assert_eq!(chunks(&fixture).len(), 16 + 32, "a replaced preview leaves no chunk");
+    let left = fixture.meta.scan::<PreviewChunk>(&SystemRow::PreviewChunk.row(), None, 9).unwrap();
+    assert_eq!(left.len(), 1, "a replaced preview leaves no chunk");
 }
 
 #[tokio::test]
@@ -91,7 +95,7 @@ async fn concurrent_previews_keep_the_limit_and_the_sweep_makes_room() {
     let previews = fixture.store.previews().limited_to(100_000);
     let put = async |variant| previews.put(&subject(&version, variant), &[7; 3900], None).await.unwrap();
     let stored = futures_util::future::join_all((0..30).map(|variant| Box::pin(put(variant)))).await;
-    assert_eq!((stored.iter().filter(|is_stored| **is_stored).count(), chunks(&fixture).len()), (20, 78_000));
+    assert_eq!((stored.iter().filter(|is_stored| **is_stored).count(), chunks(&fixture).len()), (19, 74_100));
     for _ in 0..50 {
         previews.sweep(None, false).await.unwrap();
     }
@@ -113,19 +117,62 @@ async fn a_damaged_row_keeps_no_preview_from_its_deletion() {
     }
 }
 
+fn damage_first_chunk(fixture: &Fixture) {
+    let (row, _) =
+        fixture.meta.scan::<PreviewChunk>(&SystemRow::PreviewChunk.row(), None, 1).unwrap().remove(0);
+    let mut damage = Transaction::new();
+    damage.put(row, &PreviewChunk(RawBytes("pixture".into())));
+    fixture.meta.commit(damage).unwrap();
+}
+
 #[tokio::test]
 async fn a_preview_with_a_changed_byte_counts_as_missing() {
     let (fixture, version) = with_file().await;
     let (previews, subject) = (fixture.store.previews(), subject(&version, 0));
     previews.put(&subject, b"picture", None).await.unwrap();
-    let (row, _) =
-        fixture.meta.scan::<PreviewChunk>(&SystemRow::PreviewChunk.row(), None, 1).unwrap().remove(0);
-    let mut damage = Transaction::new();
-    damage.put(row, &PreviewChunk(b"pixture".to_vec()));
-    fixture.meta.commit(damage).unwrap();
+    damage_first_chunk(&fixture);
     assert_eq!(previews.get(&subject).await.unwrap(), None);
     previews.put(&subject, b"picture", None).await.unwrap();
     assert_eq!(chunks(&fixture), b"picture");
+}
+
+#[tokio::test]
+async fn a_thorough_sweep_deletes_only_the_damaged_preview() {
+    let (fixture, version) = with_file().await;
+    let previews = fixture.store.previews();
+    for variant in 0..2 {
+        previews.put(&subject(&version, variant), b"picture", None).await.unwrap();
+    }
+    damage_first_chunk(&fixture);
+    assert_eq!(previews.sweep(None, true).await.unwrap().deleted, 1);
+    assert_eq!(chunks(&fixture), b"picture");
+}
+
+#[tokio::test]
+async fn a_thorough_sweep_frees_the_files_that_few_previews_keep() {
+    let (mut fixture, version) = with_file().await;
+    let (previews, large) = (fixture.store.previews(), vec![7; 4 << 20]);
+    for variant in 0..17 {
+        previews.put(&subject(&version, variant), b"small picture", None).await.unwrap();
+        previews.put(&subject(&version, 100 + variant), &large, Some(Duration::ZERO)).await.unwrap();
+    }
+    for (is_thorough, is_fragmented) in [(false, true), (true, false)] {
+        fixture = fixture.reopen();
+        fixture.store.previews().sweep(None, is_thorough).await.unwrap();
+        assert_eq!(fixture.store.previews().is_fragmented().await, is_fragmented);
+    }
+    // Each start adds a table, and four of them cause a compaction.
+    for variant in 0..4 {
+        fixture.store.previews().put(&subject(&version, variant), b"small picture", None).await.unwrap();
+        fixture = fixture.reopen();
+    }
+    let blob_bytes = || {
+        let files = std::fs::read_dir(fixture.volumes[0].root().join("meta")).unwrap().flatten();
+        let files = files.filter(|file| file.path().extension().is_some_and(|kind| kind == "blob"));
+        files.flat_map(|file| file.metadata()).map(|file| file.len()).sum::<u64>()
+    };
+    crate::released::admin::wait_until(blob_bytes, |bytes| (1..1 << 20).contains(bytes));
+    assert_eq!(chunks(&fixture), b"small picture".repeat(17));
 }
 
 fn captures(contents: std::ops::Range<u64>) -> Vec<StoredCapture> {
@@ -142,7 +189,7 @@ async fn stored_captures(fixture: &Fixture, bucket: &str) -> Vec<StoredCapture> 
 async fn capture_dates_are_bounded_and_leave_with_their_content() {
     let (fixture, _) = with_file().await;
     fixture.store.captures().add("photos", captures(1..3000), |_| true).await.unwrap();
-    assert_eq!(stored_captures(&fixture, "photos").await.len(), 2048);
+    assert_eq!(stored_captures(&fixture, "photos").await.len(), 178);
     fixture.store.captures().add("photos", captures(0..2), |content| content < 3).await.unwrap();
     assert_eq!(stored_captures(&fixture, "photos").await, captures(0..3));
 }
@@ -151,7 +198,7 @@ async fn capture_dates_are_bounded_and_leave_with_their_content() {
 async fn capture_dates_leave_with_their_bucket_and_recover_from_damage() {
     let (fixture, _) = with_file().await;
     let mut damage = Transaction::new();
-    damage.put_empty(SystemRow::Captures.key("photos/00"));
+    damage.put_empty(SystemRow::Captures.key("photos/000"));
     fixture.meta.commit(damage).unwrap();
     let buckets = [("gone", 0), ("photos", 1), ("photos-2", 0), ("removed", 0)];
     for (bucket, _) in buckets {

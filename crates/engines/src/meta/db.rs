@@ -28,6 +28,7 @@ use super::keys::RowKey;
 use super::records::Commit;
 use super::records::Cursor;
 use super::records::Epoch;
+use super::records::PreviewChunk;
 use super::redo;
 use super::space;
 use super::space::ROWS_IN_MEMORY_MAX_BYTES;
@@ -488,8 +489,10 @@ fn family_options(family: ColumnFamily, cache: &Cache, write_buffer_bytes: usize
     options.set_write_buffer_size(family_write_buffer_bytes(family, write_buffer_bytes));
     options.set_max_write_buffer_number(4);
     tombstones::configure(&mut options);
-    if family == ColumnFamily::Inline {
-        bodies_apart(&mut options, cache);
+    match family {
+        ColumnFamily::Inline => bodies_apart(&mut options, cache),
+        ColumnFamily::System => previews_apart(&mut options, cache),
+        _ => {}
     }
     options
 }
@@ -520,5 +523,15 @@ fn bodies_apart(options: &mut rocksdb::Options, cache: &Cache) {
     options.set_blob_file_size(64 << 20);
     options.set_blob_compression_type(DBCompressionType::None);
     blob_gc::configure(options);
+    options.set_blob_cache(cache);
+}
+
+/// Stores the chunks of previews in blob files without garbage collection. A compaction that read a damaged one would stop all
+/// commits. A file is deleted with its last chunk, so the store of previews rewrites them itself.
+fn previews_apart(options: &mut rocksdb::Options, cache: &Cache) {
+    options.set_enable_blob_files(true);
+    options.set_min_blob_size(PreviewChunk::BYTES_MIN as u64);
+    // Each of the few other rows of this size can keep a whole file.
+    options.set_blob_file_size(8 << 20);
     options.set_blob_cache(cache);
 }

@@ -9,8 +9,10 @@ use super::ReplicaReader;
 use super::Row;
 use super::Stored;
 use super::changed_rows::ChangedRows;
+use super::keys;
 use super::keys::ColumnFamily;
 use super::keys::RowKey;
+use super::keys::SystemRow;
 use super::records::Record;
 
 /// Rows that follow each other.
@@ -30,28 +32,35 @@ pub struct ReplicaSnapshot<'a> {
 
 impl ReplicaSnapshot<'_> {
     /// Returns the rows of a column family after `after`. The page ends when it has this many rows or bytes.
+    /// It skips the chunks of previews: no copy gets them, so neither their size nor their damage may hold one up.
     pub fn rows(
         &self,
         family: ColumnFamily,
         after: Option<&RowKey>,
         (rows_max, bytes_max): (usize, usize),
     ) -> Result<RowPage, Error> {
-        let mut options = ReadOptions::default();
-        options.fill_cache(false);
-        let mut cursor = self.snapshot.raw_iterator_cf_opt(self.reader.database.family(family)?, options);
-        cursor.seek(after.map_or_else(Vec::new, |after| [after.bytes(), &[0]].concat()));
+        let skipped = Some(SystemRow::PreviewChunk.row()).filter(|chunks| chunks.family() == family);
+        let skipped = skipped.as_ref().map(RowKey::bytes);
+        let first = after.map_or_else(Vec::new, |after| [after.bytes(), &[0]].concat());
+        let rest = skipped.and_then(keys::successor).map(|start| (start.max(first.clone()), None));
         let (mut rows, mut bytes) = (Vec::new(), 0);
-        while rows.len() < rows_max
-            && bytes < bytes_max
-            && let Some((key, value)) = cursor.item()
-        {
-            bytes += key.len() + value.len();
-            rows.push(Row::new(RowKey::from_parts(family, key.to_vec()), value.to_vec()));
-            cursor.next();
+        for (start, end) in [(first, skipped)].into_iter().chain(rest) {
+            let mut options = ReadOptions::default();
+            options.fill_cache(false);
+            end.into_iter().for_each(|end| options.set_iterate_upper_bound(end));
+            let mut cursor = self.snapshot.raw_iterator_cf_opt(self.reader.database.family(family)?, options);
+            cursor.seek(start);
+            while let Some((key, value)) = cursor.item() {
+                if rows.len() >= rows_max || bytes >= bytes_max {
+                    return Ok(RowPage { rows, is_last: false });
+                }
+                bytes += key.len() + value.len();
+                rows.push(Row::new(RowKey::from_parts(family, key.to_vec()), value.to_vec()));
+                cursor.next();
+            }
+            cursor.status().map_err(|error| Error::rocksdb("scan", family.name(), &error))?;
         }
-        let is_last = !cursor.valid();
-        cursor.status().map_err(|error| Error::rocksdb("scan", family.name(), &error))?;
-        Ok(RowPage { rows, is_last })
+        Ok(RowPage { rows, is_last: true })
     }
 
     /// Returns those of the rows that exist.

@@ -9,6 +9,7 @@ use super::worker::Job;
 use super::worker::Sharing;
 use super::worker::Step;
 use super::worker::StepFuture;
+use crate::base::Timestamp;
 use crate::meta::RowKey;
 use crate::store::Error;
 use crate::store::Store;
@@ -20,20 +21,28 @@ const PAUSE: Duration = Duration::from_secs(5 * 60);
 pub struct PreviewJob {
     store: Arc<Store>,
     after: Option<RowKey>,
-    /// `true` in a pass that an operator has started, perhaps after installing a decoder.
-    retries_bad_files: bool,
+    /// `true` in a pass that an operator has started, perhaps after installing a decoder; after a scrub has found damage; and after many deletions.
+    is_thorough: bool,
+    /// The start of the job, or the end of the last scrub to which it has responded.
+    handled: Timestamp,
 }
 
 impl PreviewJob {
-    pub const fn new(store: Arc<Store>) -> Self {
-        Self { store, after: None, retries_bad_files: false }
+    pub fn new(store: Arc<Store>) -> Self {
+        Self { handled: store.now(), store, after: None, is_thorough: false }
     }
 
     async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
-        if control.take_request() {
-            (self.after, self.retries_bad_files) = (None, true);
+        let damage =
+            self.store.maintenance().last_scrub().filter(|scrub| scrub.bad > 0 && scrub.ended > self.handled);
+        self.handled = damage.map_or(self.handled, |scrub| scrub.ended);
+        if control.take_request()
+            || damage.is_some()
+            || self.after.is_none() && self.store.previews().is_fragmented().await
+        {
+            (self.after, self.is_thorough) = (None, true);
         }
-        let swept = self.store.previews().sweep(self.after.clone(), self.retries_bad_files).await?;
+        let swept = self.store.previews().sweep(self.after.clone(), self.is_thorough).await?;
         if swept.deleted > 0 {
             control.advance(0, swept.deleted);
         }
@@ -65,7 +74,7 @@ impl Job for PreviewJob {
     }
 
     fn reset(&mut self) {
-        (self.after, self.retries_bad_files) = (None, false);
+        (self.after, self.is_thorough) = (None, false);
     }
 
     fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {

@@ -18,8 +18,11 @@ use crate::s3::name::BucketName;
 /// Bits of the id of a content. JavaScript can represent such numbers.
 const ID_BITS: u32 = 52;
 
-/// Entries of a row, at about 16 bytes each. The 256 rows of a bucket hold more files than a timeline.
-const ENTRIES_MAX: usize = 2048;
+/// Rows of a bucket. Together they hold more files than a timeline.
+const SHARDS: u16 = 2048;
+
+/// Entries of a row, at up to 22 bytes each. A longer row would lie among the previews, and keep their file from its deletion.
+const ENTRIES_MAX: usize = records::PreviewChunk::BYTES_MIN / 23;
 
 /// The stored capture dates of a store.
 #[derive(Clone, Copy)]
@@ -32,12 +35,12 @@ pub fn content_id(head: &records::ObjectHead) -> u64 {
     (u128::from_be_bytes(head.etag.md5()) as u64 ^ head.size) % (1 << ID_BITS)
 }
 
-const fn shard_of(content: u64) -> u8 {
-    (content >> (ID_BITS - u8::BITS)) as u8
+const fn shard_of(content: u64) -> u16 {
+    (content >> (ID_BITS - SHARDS.ilog2())) as u16
 }
 
-fn row_of(bucket: &str, shard: u8) -> RowKey {
-    SystemRow::Captures.key(format_args!("{bucket}/{shard:02x}"))
+fn row_of(bucket: &str, shard: u16) -> RowKey {
+    SystemRow::Captures.key(format_args!("{bucket}/{shard:03x}"))
 }
 
 impl Store {
@@ -104,7 +107,7 @@ impl CaptureStore<'_> {
                 if self.store.buckets().get(&bucket).await?.is_none() {
                     self.clear(bucket.as_str()).await?;
                 }
-                let last = row_of(bucket.as_str(), u8::MAX);
+                let last = row_of(bucket.as_str(), SHARDS - 1);
                 after = after.filter(|row| row.bytes() > last.bytes()).or(Some(last));
             }
         }
@@ -113,7 +116,7 @@ impl CaptureStore<'_> {
 
     async fn clear(self, bucket: &str) -> Result<(), Error> {
         let mut transaction = Transaction::new();
-        (0..=u8::MAX).for_each(|shard| transaction.delete(row_of(bucket, shard)));
+        (0..SHARDS).for_each(|shard| transaction.delete(row_of(bucket, shard)));
         self.store.try_commit(transaction).await.map(drop)
     }
 }

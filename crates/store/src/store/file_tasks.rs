@@ -124,6 +124,18 @@ impl Store {
         };
         rows.into_iter().map(object).collect()
     }
+
+    /// Returns the current objects with these keys.
+    #[doc(hidden)]
+    pub async fn current_records(
+        &self,
+        bucket: BucketId,
+        names: &[&str],
+    ) -> Result<Vec<Option<records::Object>>, Error> {
+        let rows =
+            self.metadata.get_all(names.iter().map(|key| keys::current(bucket, key)).collect()).await?;
+        Ok(rows.into_iter().map(|row| row.map(|row| row.record)).collect())
+    }
 }
 
 impl FileTasks<'_> {

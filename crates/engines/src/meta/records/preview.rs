@@ -6,6 +6,7 @@ use serde::Serialize;
 use super::Record;
 use crate::base::Timestamp;
 use crate::meta::RowKey;
+use crate::meta::transfer::RawBytes;
 
 /// The description of a preview.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,15 +29,30 @@ impl Record for StoredPreview {}
 
 /// A part of the content of a preview.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PreviewChunk(pub Vec<u8>);
+pub struct PreviewChunk(pub RawBytes);
+
+impl PreviewChunk {
+    /// Length to which a chunk is padded with zeros, so that RocksDB keeps it apart from other rows.
+    pub const BYTES_MIN: usize = 4 << 10;
+}
 
 impl Record for PreviewChunk {}
 
-/// The bytes that all previews count for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PreviewTotal(pub u64);
+/// The bytes that previews count for.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PreviewTotal {
+    pub stored: u64,
+    /// Those that were deleted since all previews were last rewritten. They may still take space.
+    pub deleted: u64,
+}
 
-impl Record for PreviewTotal {}
+impl Record for PreviewTotal {
+    const FORMAT: u8 = 2;
+
+    fn added_since(format: u8) -> usize {
+        usize::from(format < 2)
+    }
+}
 
 /// The capture date of a photo or film, and the duration of a film.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,7 +67,7 @@ pub struct StoredCapture {
     pub duration: Option<u32>,
 }
 
-/// The captures in a bucket whose digests have the same first 8 bits. The last ones to be read come first.
+/// The captures in a bucket whose digests have the same first 11 bits. The last ones to be read come first.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CaptureShard(pub Vec<StoredCapture>);
 

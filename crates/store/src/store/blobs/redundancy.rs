@@ -151,6 +151,12 @@ impl<'a> BlobMaintenance<'a> {
         }
     }
 
+    /// Returns the result of the last complete scrub.
+    #[doc(hidden)]
+    pub fn last_scrub(self) -> Option<ScrubSummary> {
+        *self.store.inspection.last_scrub.read()
+    }
+
     /// Sets the result of the last complete scrub. The scrub job saves it and sets it again after a restart.
     pub fn set_last_scrub(self, summary: ScrubSummary) {
         *self.store.inspection.last_scrub.write() = Some(summary);

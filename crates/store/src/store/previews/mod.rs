@@ -3,29 +3,33 @@
 //! Invariants:
 //! - The id of a preview derives from the row and the content of its version, so only a caller that has read this version finds it.
 //!   Changes of objects therefore ignore previews, and [`PreviewStore::sweep`] deletes those that nobody can find any more.
+//! - The preview of a folder has no version and no fingerprint. It expires, and its reader checks whether it is outdated.
 //! - The preview of an encrypted version is encrypted with the data key of that version.
 //! - A description, its chunks and the total change in one commit, which requires that the total is unchanged.
 
-use std::time::Duration;
+mod sweep;
 
-use futures_util::future::join_all;
+use std::time::Duration;
 
 use super::Error;
 use super::Object;
 use super::Store;
 use super::file_ids::digest;
+use super::file_ids::file_id;
+use crate::base::BucketId;
 use crate::crypto;
 use crate::crypto::BodyKey;
 use crate::crypto::DataKey;
 use crate::crypto::Sealing;
 use crate::meta::RowKey;
-use crate::meta::Stored;
 use crate::meta::Transaction;
+use crate::meta::keys;
 use crate::meta::keys::SystemRow;
 use crate::meta::records;
 use crate::meta::records::PreviewChunk;
 use crate::meta::records::PreviewTotal;
 use crate::meta::records::StoredPreview;
+use crate::meta::transfer::RawBytes;
 
 /// Size of all previews in bytes: about 100,000 thumbnails of photos. Each replica of the metadata has them.
 const TOTAL_BYTES_MAX: u64 = 2 << 30;
@@ -38,9 +42,6 @@ const CHUNK_BYTES: usize = 64 << 10;
 
 /// Bytes that a description counts for, beside the key of its version.
 const DESCRIPTION_BYTES: u64 = 1024;
-
-/// Descriptions that one step of a sweep examines.
-const PAGE: usize = 250;
 
 /// The previews of a store.
 #[derive(Clone, Copy)]
@@ -57,18 +58,37 @@ pub struct PreviewSubject<'a> {
     pub variant: String,
 }
 
-/// The result of one step of a sweep.
-pub struct SweptPreviews {
-    /// Number of deleted previews.
-    pub deleted: u64,
-    /// The row after which the next step begins, or `None` at the end.
-    pub next: Option<RowKey>,
+/// The identity of a stored preview.
+pub struct PreviewName<'a> {
+    row: RowKey,
+    source: RowKey,
+    fingerprint: String,
+    data_key: Option<&'a DataKey>,
 }
 
 impl PreviewSubject<'_> {
     /// Returns the id of the preview.
     pub fn id(&self) -> String {
         digest(&[&hex::encode(self.version.row.bytes()), &fingerprint(&self.version.record), &self.variant])
+    }
+}
+
+impl PreviewName<'_> {
+    /// Returns the name of the preview of a folder.
+    pub fn of_folder(bucket: BucketId, folder: &str) -> Self {
+        let row = SystemRow::Preview.key(file_id(bucket, folder));
+        Self { row, source: keys::current(bucket, folder), fingerprint: String::new(), data_key: None }
+    }
+}
+
+impl<'a> From<&PreviewSubject<'a>> for PreviewName<'a> {
+    fn from(subject: &PreviewSubject<'a>) -> Self {
+        Self {
+            row: SystemRow::Preview.key(subject.id()),
+            source: subject.version.row.clone(),
+            fingerprint: fingerprint(&subject.version.record),
+            data_key: subject.data_key,
+        }
     }
 }
 
@@ -89,134 +109,67 @@ impl PreviewStore<'_> {
     }
 
     /// Returns a preview, if it is stored and intact. An empty one means that the file has none.
-    pub async fn get(self, subject: &PreviewSubject<'_>) -> Result<Option<Vec<u8>>, Error> {
-        let row = SystemRow::Preview.key(subject.id());
+    pub async fn get<'k>(self, name: impl Into<PreviewName<'k>>) -> Result<Option<Vec<u8>>, Error> {
+        let PreviewName { row, data_key, .. } = name.into();
         let Some(preview) = self.store.metadata.get::<StoredPreview>(&row).await? else { return Ok(None) };
         if preview.record.bytes == 0 {
             return Ok(Some(Vec::new()));
         }
-        let mut content = Vec::new();
-        for chunk in
-            self.store.metadata.get_all::<PreviewChunk>(chunk_rows(&preview.record).collect()).await?
-        {
-            // A sweep has deleted it meanwhile.
-            let Some(chunk) = chunk else { return Ok(None) };
-            content.extend(chunk.record.0);
-        }
-        if crc32fast::hash(&content) != preview.record.checksum {
-            tracing::warn!(row = %row.describe(), "a stored preview is damaged, and is made again");
-            return Ok(None);
-        }
-        Ok(match subject.data_key {
+        let Some(content) = self.content(&preview.record).await? else { return Ok(None) };
+        Ok(match data_key {
             Some(key) => decrypted(content, &key.body_key(&preview.record.salt)),
             None => Some(content),
         })
     }
 
+    /// Returns the stored bytes of a preview, if they are intact.
+    async fn content(self, preview: &StoredPreview) -> Result<Option<Vec<u8>>, Error> {
+        let mut content = Vec::new();
+        for row in chunk_rows(preview) {
+            // A sweep has deleted it meanwhile.
+            let Some(chunk) = self.store.metadata.get::<PreviewChunk>(&row).await? else { return Ok(None) };
+            content.extend_from_slice(&chunk.record.0.0);
+        }
+        content.truncate(preview.bytes as usize);
+        if crc32fast::hash(&content) != preview.checksum {
+            tracing::warn!(file = %preview.source.describe(), "a stored preview is damaged, and is made again");
+            return Ok(None);
+        }
+        Ok(Some(content))
+    }
+
     /// Stores a preview, at most for `lifetime`. Returns `false` if it is too large, or if there is no room.
-    pub async fn put(
+    pub async fn put<'k>(
         self,
-        subject: &PreviewSubject<'_>,
+        name: impl Into<PreviewName<'k>>,
         content: &[u8],
         lifetime: Option<Duration>,
     ) -> Result<bool, Error> {
         if content.len() > PREVIEW_BYTES_MAX || !self.store.parts.has_room_for_rows() {
             return Ok(false);
         }
+        let PreviewName { row, source, fingerprint, data_key } = name.into();
         let (mut content, mut salt) = (content.to_vec(), [0; 16]);
         self.store.entropy.fill(&mut salt);
-        if let Some(key) = subject.data_key.filter(|_| !content.is_empty()) {
+        if let Some(key) = data_key.filter(|_| !content.is_empty()) {
             let mut sealing = key.body_key(&salt).sealing();
             sealing.seal(&mut content);
             content.extend(sealing.finish());
         }
         let preview = StoredPreview {
-            source: subject.version.row.clone(),
-            fingerprint: fingerprint(&subject.version.record),
+            source,
+            fingerprint,
             bytes: content.len() as u32,
             salt,
             checksum: crc32fast::hash(&content),
             expires: lifetime.map(|lifetime| self.store.now().plus(lifetime)),
         };
-        let row = SystemRow::Preview.key(subject.id());
         self.replace(std::slice::from_ref(&row), Some((&row, &preview, &content))).await
     }
 
     /// Returns the bytes that all previews count for.
     pub async fn bytes(self) -> Result<u64, Error> {
-        Ok(self.total().await?.0)
-    }
-
-    /// Examines a page of previews. It deletes those that have expired or lost their version, and with `retries_bad_files` the
-    /// records of files without a preview. Above 7/8 of the limit, it also deletes one in eight at random: reads leave no trace.
-    pub async fn sweep(self, after: Option<RowKey>, retries_bad_files: bool) -> Result<SweptPreviews, Error> {
-        match self.sweep_page(after, retries_bad_files).await {
-            Err(Error::Metadata(error)) if error.is_undecodable() => {
-                tracing::warn!(%error, "all stored previews are deleted, because one of their rows is damaged");
-                self.clear().await
-            }
-            outcome => outcome,
-        }
-    }
-
-    /// Deletes all previews. The total goes last, so that the next sweep notices an interruption.
-    async fn clear(self) -> Result<SweptPreviews, Error> {
-        // The damaged description must outlast the chunks, and a request can add chunks meanwhile.
-        for kind in
-            [SystemRow::PreviewChunk, SystemRow::Preview, SystemRow::PreviewChunk, SystemRow::PreviewTotal]
-        {
-            while let rows = self.store.metadata.scan::<records::Empty>(kind.row(), None, PAGE).await?
-                && !rows.is_empty()
-            {
-                let mut transaction = Transaction::new();
-                rows.into_iter().for_each(|(row, _)| transaction.delete(row));
-                self.store.try_commit(transaction).await?;
-            }
-        }
-        Ok(SweptPreviews { deleted: 0, next: None })
-    }
-
-    /// Reads versions. One that is damaged or in an unreachable database counts as gone, so that it does not keep the others' previews.
-    async fn sources(self, rows: Vec<RowKey>) -> Vec<Option<Stored<records::Object>>> {
-        match self.store.metadata.get_all(rows.clone()).await {
-            Ok(versions) => versions,
-            Err(_) => join_all(rows.iter().map(async |row| self.store.metadata.get(row).await.ok()?)).await,
-        }
-    }
-
-    async fn sweep_page(
-        self,
-        after: Option<RowKey>,
-        retries_bad_files: bool,
-    ) -> Result<SweptPreviews, Error> {
-        let (bytes, is_first) = (self.bytes().await?, after.is_none());
-        let page = self.store.metadata.scan::<StoredPreview>(SystemRow::Preview.row(), after, PAGE).await?;
-        if page.is_empty() {
-            return if is_first && bytes > 0 {
-                self.clear().await
-            } else {
-                Ok(SweptPreviews { deleted: 0, next: None })
-            };
-        }
-        let versions =
-            self.sources(page.iter().map(|(_, preview)| preview.record.source.clone()).collect()).await;
-        let (is_crowded, now) = (bytes > self.bytes_max / 8 * 7, self.store.now());
-        let (next, mut lots, mut due) =
-            (page.get(PAGE - 1).map(|(row, _)| row.clone()), [0; PAGE], Vec::new());
-        self.store.entropy.fill(&mut lots);
-        for (((row, preview), version), lot) in page.into_iter().zip(versions).zip(lots) {
-            if version.is_none_or(|version| fingerprint(&version.record) != preview.record.fingerprint)
-                || preview.record.expires.is_some_and(|expires| expires <= now)
-                || retries_bad_files && preview.record.bytes == 0
-                || is_crowded && lot < 32
-            {
-                due.push(row);
-            }
-        }
-        if !due.is_empty() {
-            self.replace(&due, None).await?;
-        }
-        Ok(SweptPreviews { deleted: due.len() as u64, next })
+        Ok(self.total().await?.0.stored)
     }
 
     /// Deletes previews, and adds one with its content. Returns `false` if that would exceed the limit.
@@ -236,28 +189,31 @@ impl PreviewStore<'_> {
             {
                 let Some(preview) = preview else { continue };
                 chunk_rows(&preview.record).chain([row.clone()]).for_each(|row| transaction.delete(row));
-                total = total.saturating_sub(counted_bytes(&preview.record));
+                total.stored = total.stored.saturating_sub(counted_bytes(&preview.record));
+                total.deleted += counted_bytes(&preview.record);
             }
             if let Some((row, preview, content)) = new {
-                total += counted_bytes(preview);
-                if total > self.bytes_max {
+                total.stored += counted_bytes(preview);
+                if total.stored > self.bytes_max {
                     return Ok(false);
                 }
                 transaction.put(row.clone(), preview);
                 for (row, chunk) in chunk_rows(preview).zip(content.chunks(CHUNK_BYTES)) {
-                    transaction.put(row, &PreviewChunk(chunk.to_vec()));
+                    let mut chunk = chunk.to_vec();
+                    chunk.resize(chunk.len().max(PreviewChunk::BYTES_MIN), 0);
+                    transaction.put(row, &PreviewChunk(RawBytes(chunk.into())));
                 }
             }
-            transaction.put(counter.clone(), &PreviewTotal(total));
+            transaction.put(counter.clone(), &total);
             if self.store.try_commit(transaction).await? {
                 return Ok(true);
             }
         }
     }
 
-    async fn total(self) -> Result<(u64, Option<u64>), Error> {
+    async fn total(self) -> Result<(PreviewTotal, Option<u64>), Error> {
         let row = self.store.metadata.get::<PreviewTotal>(&SystemRow::PreviewTotal.row()).await?;
-        Ok(row.map_or((0, None), |row| (row.record.0, Some(row.revision))))
+        Ok(row.map(|row| (row.record, Some(row.revision))).unwrap_or_default())
     }
 }
 
@@ -279,7 +235,9 @@ fn chunk_rows(preview: &StoredPreview) -> impl Iterator<Item = RowKey> {
 }
 
 fn counted_bytes(preview: &StoredPreview) -> u64 {
-    u64::from(preview.bytes) + preview.source.bytes().len() as u64 + DESCRIPTION_BYTES
+    let last = preview.bytes as usize % CHUNK_BYTES;
+    let padding = if last == 0 { 0 } else { PreviewChunk::BYTES_MIN.saturating_sub(last) };
+    u64::from(preview.bytes) + (padding + preview.source.bytes().len()) as u64 + DESCRIPTION_BYTES
 }
 
 fn decrypted(mut content: Vec<u8>, key: &BodyKey) -> Option<Vec<u8>> {

@@ -1,0 +1,131 @@
+//! Deletes the previews that are unreachable, expired, surplus or damaged, and frees their space.
+
+use futures_util::future::join_all;
+
+use super::PreviewStore;
+use super::fingerprint;
+use crate::meta::RowKey;
+use crate::meta::Stored;
+use crate::meta::Transaction;
+use crate::meta::keys::SystemRow;
+use crate::meta::records;
+use crate::meta::records::PreviewTotal;
+use crate::meta::records::StoredPreview;
+use crate::store::Error;
+
+/// Bytes of deleted previews below which a rewrite of the others is not worthwhile.
+const GARBAGE_BYTES_MIN: u64 = 64 << 20;
+
+/// Descriptions that one step of a sweep examines.
+const PAGE: usize = 250;
+
+/// The result of one step of a sweep.
+pub struct SweptPreviews {
+    /// Number of deleted previews.
+    pub deleted: u64,
+    /// The row after which the next step begins, or `None` at the end.
+    pub next: Option<RowKey>,
+}
+
+impl PreviewStore<'_> {
+    /// Returns whether deleted previews may take so much space that a thorough sweep is due. Any sweep reports a failure to read that.
+    pub async fn is_fragmented(self) -> bool {
+        let is_due = |PreviewTotal { stored, deleted }| deleted > GARBAGE_BYTES_MIN.max(stored / 2);
+        !self.store.is_distributed() && self.total().await.is_ok_and(|(total, _)| is_due(total))
+    }
+
+    /// Examines a page of previews. It deletes those that have expired or lost their version, and with `is_thorough` damaged ones and
+    /// the records of files without a preview. Above 7/8 of the limit, it also deletes one in eight at random: reads leave no trace.
+    /// A thorough sweep rewrites the other previews, which frees the files that they share with deleted ones.
+    pub async fn sweep(self, after: Option<RowKey>, is_thorough: bool) -> Result<SweptPreviews, Error> {
+        match self.sweep_page(after, is_thorough).await {
+            Ok(swept) if is_thorough && swept.next.is_none() => self.forget_deleted().await.map(|()| swept),
+            Err(Error::Metadata(error)) if error.is_undecodable() => {
+                tracing::warn!(%error, "all stored previews are deleted, because one of their rows is damaged");
+                self.clear().await
+            }
+            outcome => outcome,
+        }
+    }
+
+    /// Deletes all previews. The total goes last, so that the next sweep notices an interruption.
+    async fn clear(self) -> Result<SweptPreviews, Error> {
+        // The damaged description must outlast the chunks, and a request can add chunks meanwhile.
+        for kind in
+            [SystemRow::PreviewChunk, SystemRow::Preview, SystemRow::PreviewChunk, SystemRow::PreviewTotal]
+        {
+            while let rows = self.store.metadata.scan::<records::Empty>(kind.row(), None, PAGE).await?
+                && !rows.is_empty()
+            {
+                let mut transaction = Transaction::new();
+                rows.into_iter().for_each(|(row, _)| transaction.delete(row));
+                self.store.try_commit(transaction).await?;
+            }
+        }
+        Ok(SweptPreviews { deleted: 0, next: None })
+    }
+
+    /// Reads versions. One that is damaged or in an unreachable database counts as gone, so that it does not keep the others' previews.
+    async fn sources(self, rows: Vec<RowKey>) -> Vec<Option<Stored<records::Object>>> {
+        match self.store.metadata.get_all(rows.clone()).await {
+            Ok(versions) => versions,
+            Err(_) => join_all(rows.iter().map(async |row| self.store.metadata.get(row).await.ok()?)).await,
+        }
+    }
+
+    async fn sweep_page(self, after: Option<RowKey>, is_thorough: bool) -> Result<SweptPreviews, Error> {
+        let (bytes, is_first) = (self.bytes().await?, after.is_none());
+        let page = self.store.metadata.scan::<StoredPreview>(SystemRow::Preview.row(), after, PAGE).await?;
+        if page.is_empty() {
+            return if is_first && bytes > 0 {
+                self.clear().await
+            } else {
+                Ok(SweptPreviews { deleted: 0, next: None })
+            };
+        }
+        let versions =
+            self.sources(page.iter().map(|(_, preview)| preview.record.source.clone()).collect()).await;
+        let (is_crowded, now) = (bytes > self.bytes_max / 8 * 7, self.store.now());
+        let (next, mut lots, mut due) =
+            (page.get(PAGE - 1).map(|(row, _)| row.clone()), [0; PAGE], Vec::new());
+        self.store.entropy.fill(&mut lots);
+        for (((row, preview), version), lot) in page.into_iter().zip(versions).zip(lots) {
+            let expected = &preview.record.fingerprint;
+            if !expected.is_empty() && version.is_none_or(|version| fingerprint(&version.record) != *expected)
+                || preview.record.expires.is_some_and(|expires| expires <= now)
+                || is_crowded && lot < 32
+                || is_thorough && !self.rewrite(&row, &preview.record).await?
+            {
+                due.push(row);
+            }
+        }
+        if !due.is_empty() {
+            self.replace(&due, None).await?;
+        }
+        Ok(SweptPreviews { deleted: due.len() as u64, next })
+    }
+
+    /// Returns `false` if the preview is damaged or empty, or if there is no room for it.
+    async fn rewrite(self, row: &RowKey, preview: &StoredPreview) -> Result<bool, Error> {
+        let content = self.content(preview).await.ok().flatten().unwrap_or_default();
+        // PostgreSQL reuses the space of deleted rows.
+        if content.is_empty() || self.store.is_distributed() {
+            return Ok(!content.is_empty());
+        }
+        Ok(self.store.parts.has_room_for_rows()
+            && self.replace(std::slice::from_ref(row), Some((row, preview, &content))).await?)
+    }
+
+    async fn forget_deleted(self) -> Result<(), Error> {
+        let counter = SystemRow::PreviewTotal.row();
+        let mut retry = self.store.commit_retry(&counter);
+        loop {
+            retry.next_attempt().await?;
+            let (total, revision) = self.total().await?;
+            let reset = PreviewTotal { deleted: 0, ..total };
+            if total == reset || self.store.replace_row(counter.clone(), revision, &reset).await? {
+                return Ok(());
+            }
+        }
+    }
+}
