@@ -55,8 +55,11 @@ def days(person: Person) -> list[str]:
 
 def deny(site: Site, bucket: str, *keys: str) -> None:
     """Forbids everybody to read some objects."""
-    statement = {"Effect": "Deny", "Principal": "*", "Action": "s3:GetObject", "Resource": [f"arn:aws:s3:::{bucket}/{key}" for key in keys]}
-    policy = json.dumps({"Version": "2012-10-17", "Statement": [statement]}).encode()
+    set_denial(site, bucket, Action="s3:GetObject", Resource=[f"arn:aws:s3:::{bucket}/{key}" for key in keys])
+
+
+def set_denial(site: Site, bucket: str, **statement: object) -> None:
+    policy = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Principal": "*", **statement}]}).encode()
     equal(site.place.client().request("PUT", f"/{bucket}", {"policy": ""}, policy)[0], 204)
 
 
@@ -136,6 +139,30 @@ def pages(site: Site) -> None:
     equal([(date_of(item["taken"])[:10], item["bucket"], item["key"]) for page in replies for item in page["entries"]], sorted(files)[::-1])
 
 
+@check("the first page of a large place is exact, or on request outdated, but never has a deleted or forbidden photo")
+def excerpt(site: Site) -> None:
+    ann = site.person()
+    for number in range(125):
+        ann.s3("PUT", f"0/{number}.jpg", photo(f"{2000 + number // 12}-{number % 12 + 1:02}-01"))
+    for copy in range(1, 8):
+        ann.dav("COPY", "0/", 201, to=f"{copy}/")
+    ann.s3("PUT", "live.jpg", photo(FILM_DAY))
+    ann.s3("PUT", "live.mov", FILM)
+    true(timeline(ann)["pending"], "the dates are not read yet")
+    read_dates(ann)
+    whole = timeline(ann, within={"bucket": ann.home, "folder": ""})
+    equal(timeline(ann), whole)
+    site.restart()
+    equal([timeline(ann), timeline(ann, accepts_outdated=True)], [whole, whole])
+    ann.dav("MOVE", "7/124.jpg", 201, to="moved.jpg")
+    shown = [(page["pending"], page["entries"][1]["key"], page["months"]) for page in (timeline(ann, accepts_outdated=True), timeline(ann))]
+    equal(shown, [(True, "6/124.jpg", whole["months"]), (False, "moved.jpg", whole["months"])])
+    ann.dav("DELETE", "7/", 204)
+    equal(timeline(ann), timeline(ann, accepts_outdated=True), "the page of a place that has become small")
+    deny(site, ann.home, "live.*")
+    equal(timeline(ann, accepts_outdated=True), timeline(ann, within={"bucket": ann.home, "folder": ""}))
+
+
 def dated(operator: str, date: object) -> str:
     return f"<d:{operator}><d:prop><d:getlastmodified/></d:prop><d:literal>{date}</d:literal></d:{operator}>"
 
@@ -183,6 +210,16 @@ def galleries(site: Site) -> None:
     address = f"/index.php/core/preview?fileId={search(ann)['new.jpg'][f'{OC}fileid']}"
     equal([person.sync.send("GET", address).status for person in (ann, bob)], [200, 404])
     true("SEARCH" in ann.sync.send("OPTIONS", "/remote.php/dav").headers["allow"], "the method is announced")
+
+
+@check("neither the timeline nor a gallery shows a subfolder that its reader may not list")
+def unlisted_subfolder(site: Site) -> None:
+    ann = site.person()
+    for key, day in (("open/a.jpg", "2010-01-01"), ("private/b.jpg", "2011-01-01")):
+        ann.s3("PUT", key, photo(day), content_type="image/jpeg")
+    equal(read_dates(ann), 2)
+    set_denial(site, ann.home, Action="s3:ListBucket", Resource=f"arn:aws:s3:::{ann.home}", Condition={"StringLike": {"s3:prefix": "private/*"}})
+    equal((days(ann), list(search(ann))), (["2010-01-01 open/a.jpg"], ["open/a.jpg"]))
 
 
 @check("a search that is malformed, too large or of another kind is refused")

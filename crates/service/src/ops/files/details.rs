@@ -89,12 +89,11 @@ impl FileLayer<'_> {
         for FileActivity { at, kind, key: changed, from, author } in
             changes.iter().filter(|change| !change.ends_save(&changes)).cloned()
         {
-            // The recipient of a single file may not list its folder.
-            if (changed != key || is_folder(key)) && !self.may_know(&bucket, &changed).await? {
+            if !self.may_know(&bucket, key, &changed).await? {
                 continue;
             }
             let from = match from {
-                Some(from) if self.may_know(&bucket, &from).await? => Some(from),
+                Some(from) if self.may_know(&bucket, key, &from).await? => Some(from),
                 _ => None,
             };
             let author = names.of(self, author).await?;
@@ -104,13 +103,6 @@ impl FileLayer<'_> {
             }
         }
         Ok(details)
-    }
-
-    /// Returns whether the caller may read a key, and list the folder that shows it.
-    async fn may_know(&self, bucket: &OpenBucket, key: &str) -> Result<bool, Error> {
-        let folder = if is_folder(key) { key } else { names::split(key).0 };
-        Ok(self.allows(bucket, FileAccess::Object(Operation::GetObject, key)).await?
-            && self.allows(bucket, FileAccess::List(folder)).await?)
     }
 
     async fn read_file(

@@ -33,6 +33,7 @@ use crate::s3::operation::Operation;
 use crate::store::budget::Budget;
 use crate::store::budget::BudgetLimits;
 use crate::store::previews::PREVIEW_BYTES_MAX;
+use crate::store::previews::PreviewName;
 use crate::store::previews::PreviewSubject;
 use crate::sys::timer;
 use crate::thumbnail::ThumbnailSize;
@@ -49,7 +50,7 @@ const RENDERING: u8 = 2;
 const BAD_FILE_TIME: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// Time for which all but the small thumbnails are stored. They take 30 times the space, and are seldom needed again.
-const LARGE_TIME: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+pub(super) const LARGE_TIME: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
 /// Longest wait for the commit of a thumbnail.
 const COMMIT_WAIT: Duration = Duration::from_secs(2);
@@ -174,16 +175,20 @@ impl Service {
 
     /// Returns a thumbnail that was made before. It is empty if that has failed.
     async fn kept_thumbnail(&self, subject: &PreviewSubject<'_>, size: ThumbnailSize) -> Option<Bytes> {
-        if let Some(content) = self.thumbnails.cache.get(&subject.id()) {
+        let id = subject.id();
+        if let Some(content) = self.thumbnails.cache.get(&id) {
             return Some(content);
         }
-        let stored = self.store.previews().get(subject).await;
-        let stored = stored.inspect_err(|error| tracing::warn!(%error, "a stored preview cannot be read"));
-        let content = Bytes::from(stored.ok()??.into_boxed_slice());
+        let content = Bytes::from(self.stored_preview(subject.into()).await?.into_boxed_slice());
         if size == ThumbnailSize::Small && !content.is_empty() {
-            self.thumbnails.cache.insert(subject.id(), content.clone());
+            self.thumbnails.cache.insert(id, content.clone());
         }
         Some(content)
+    }
+
+    pub(super) async fn stored_preview(&self, name: PreviewName<'_>) -> Option<Vec<u8>> {
+        let stored = self.store.previews().get(name).await;
+        stored.inspect_err(|error| tracing::warn!(%error, "a stored preview cannot be read")).ok()?
     }
 
     async fn make_thumbnail(
@@ -200,35 +205,39 @@ impl Service {
             Ok::<_, Error>(stream::poll_fn(move |task| reader.poll_next(task).map_err(Error::from)))
         };
         let is_small = size == ThumbnailSize::Small;
-        let (is_stored, content) = match child::run(open(0).await?, open, file.version.record.head.size, size)
-            .await?
-        {
-            Rendering::Made(content) => {
-                (self.store_thumbnail(subject, &content, (!is_small).then_some(LARGE_TIME)).await, content)
-            }
-            Rendering::BadFile => (self.store_thumbnail(subject, &[], Some(BAD_FILE_TIME)).await, Vec::new()),
-            // Only a person who opens a document asks for it, and can try again when the server is less busy.
-            Rendering::Unsupported if size == ThumbnailSize::Document => return Ok(Bytes::new()),
-            Rendering::Killed if self.thumbnails.note_kill(subject.id()) => {
-                return Err(Error::new(ErrorCode::ServiceUnavailable));
-            }
-            Rendering::Unsupported | Rendering::Killed => (false, Vec::new()),
-        };
+        let (is_stored, content) =
+            match child::run(open(0).await?, open, file.version.record.head.size, size).await? {
+                Rendering::Made(content) => (
+                    self.store_preview(subject.into(), &content, (!is_small).then_some(LARGE_TIME)).await,
+                    content,
+                ),
+                Rendering::BadFile => {
+                    (self.store_preview(subject.into(), &[], Some(BAD_FILE_TIME)).await, Vec::new())
+                }
+                // Only a person who opens a document asks for it, and can try again when the server is less busy.
+                Rendering::Unsupported if size == ThumbnailSize::Document => return Ok(Bytes::new()),
+                Rendering::Killed if self.thumbnails.note_kill(subject.id()) => {
+                    return Err(Error::new(ErrorCode::ServiceUnavailable));
+                }
+                Rendering::Unsupported | Rendering::Killed => (false, Vec::new()),
+            };
         let content = Bytes::from(content.into_boxed_slice());
-        if !is_stored && (is_small || content.is_empty()) {
+        // The job deletes the records of bad files, so a stored one must have no copy in memory.
+        let is_cached = if content.is_empty() { !is_stored } else { is_small };
+        if is_cached {
             self.thumbnails.cache.insert(subject.id(), content.clone());
         }
         Ok(content)
     }
 
-    /// Returns whether the thumbnail was stored.
-    async fn store_thumbnail(
+    /// Returns whether the preview was stored.
+    pub(super) async fn store_preview(
         &self,
-        subject: &PreviewSubject<'_>,
+        name: PreviewName<'_>,
         content: &[u8],
         lifetime: Option<Duration>,
     ) -> bool {
-        let stored = timer::timeout(COMMIT_WAIT, self.store.previews().put(subject, content, lifetime)).await;
+        let stored = timer::timeout(COMMIT_WAIT, self.store.previews().put(name, content, lifetime)).await;
         match &stored {
             Ok(Ok(false)) if content.len() <= PREVIEW_BYTES_MAX => {
                 self.thumbnails

@@ -27,12 +27,15 @@ function playingTime(milliseconds) {
   return `${Math.floor(seconds / 3600)}:${localTime(seconds).slice(-5)}`.replace(/^0:0?/, '');
 }
 
-/** @param {string} month of the first page; empty for the newest @param {any} next @param {AbortSignal} signal */
-async function loadPage(month, next, signal) {
+/**
+ * @param {string} month of the first page; empty for the newest @param {any} next @param {AbortSignal} signal
+ * @param {boolean} isFirst The first request of a visit accepts an outdated page. That is pending, so a reload follows.
+ */
+async function loadPage(month, next, signal, isFirst) {
   const [year, number] = month.split('-').map(Number);
   const end = Date.UTC(year, number) / 1000;
   const after = next ?? (Number.isNaN(end) ? null : [end, '', '']);
-  const reply = await fileCall('timeline', { zone: -60 * new Date().getTimezoneOffset(), after }, signal);
+  const reply = await fileCall('timeline', { zone: -60 * new Date().getTimezoneOffset(), after, accepts_outdated: isFirst }, signal);
   const toPhoto = (/** @type {any} */ item) => ({ ...toEntry(item), modified: localTime(item.taken), duration: item.duration, motion: item.motion && toEntry(item.motion) });
   const months = reply.months.map((/** @type {number} */ start) => localTime(start).slice(0, MONTH)).reverse();
   return { entries: reply.entries.map(toPhoto), next: reply.next, facts: { months, isPending: reply.pending, isPartial: !reply.complete } };
@@ -106,7 +109,8 @@ function End({ more }) {
 
 /** @param {{ path: string[] }} properties */
 export default function Photos({ path: [month = ''] }) {
-  const { entries, facts, isComplete, error, more, reload } = useListing((next, signal) => loadPage(month, next, signal), '', [month]);
+  const requests = useRef(0);
+  const { entries, facts, isComplete, error, more, reload } = useListing((next, signal) => loadPage(month, next, signal, requests.current++ === 0), '', [month]);
   const { months = [], isPending = false, isPartial } = /** @type {Overview} */ (facts);
   const dates = useCaptureDates(isPending, reload);
   const monthName = periodNames({ year: 'numeric', month: 'long' });

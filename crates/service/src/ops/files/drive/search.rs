@@ -194,7 +194,7 @@ impl Drive<'_> {
                 if results.entries.len() < enough
                     && let name = shown(&key[top.len()..])
                     && name.split('/').all(names::is_valid)
-                    && self.files.may_get(bucket, key).await?
+                    && self.files.may_know(bucket, top, key).await?
                 {
                     let mut entry = DriveEntry { name, ..maker.file(key, &object.record) };
                     // These would let the files choose the memory of a search.

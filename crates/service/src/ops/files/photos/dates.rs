@@ -115,7 +115,9 @@ impl FileLayer<'_> {
             self.service.thumbnails.libraries.date_readers.reserve(&self.context.budget_holder(), 1).await?;
         let (mut reader, start) = (CaptureReader::default(), timer::now());
         for copies in due.chunk_by(|one, next| one.content == next.content) {
-            let Some(file) = self.first_readable(bucket, copies.iter().copied()).await? else { continue };
+            let Some(file) = self.first_readable(bucket, top, copies.iter().copied()).await? else {
+                continue;
+            };
             match Box::pin(self.read_capture(&mut reader, bucket, file)).await {
                 Ok(capture @ Capture { time, is_local, duration }) => {
                     copies.iter().for_each(|copy| _ = copy.capture.set(capture));
@@ -160,10 +162,11 @@ impl FileLayer<'_> {
     pub(super) async fn first_readable<'f>(
         &self,
         bucket: &OpenBucket,
+        top: &str,
         files: impl IntoIterator<Item = &'f MediaFile>,
     ) -> Result<Option<&'f MediaFile>, Error> {
         for file in files {
-            if self.may_get(bucket, &file.key).await? {
+            if self.may_know(bucket, top, &file.key).await? {
                 return Ok(Some(file));
             }
         }

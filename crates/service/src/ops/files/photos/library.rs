@@ -62,6 +62,8 @@ pub(in crate::ops::files) struct MediaFile {
 
 /// The photos and films of a place, in the order of their keys.
 pub(in crate::ops::files) struct PhotoLibrary {
+    /// The key of the folder or file.
+    pub(super) top: String,
     pub(in crate::ops::files) files: Vec<MediaFile>,
     /// The numbers by which sync clients know the files.
     pub(in crate::ops::files) numbers: OnceCell<Vec<u64>>,
@@ -70,7 +72,7 @@ pub(in crate::ops::files) struct PhotoLibrary {
     /// `false` if the scan has ended at a limit.
     pub(super) is_complete: bool,
     /// The state of the folder before the scan. `None` without marks: in a plain bucket, on a standby, and for one file.
-    state: Option<String>,
+    pub(super) state: Option<String>,
     scanned: Instant,
     bytes: usize,
 }
@@ -119,8 +121,18 @@ impl PhotoLibraries {
     }
 }
 
+impl PhotoLibrary {
+    /// Returns a library without a state. The files are in the order of their keys.
+    pub(super) fn new(top: &str, mut files: Vec<MediaFile>, rows: usize, is_complete: bool) -> Self {
+        files.shrink_to_fit();
+        pair_namesakes(&mut files);
+        let (top, numbers, scanned) = (top.to_owned(), OnceCell::new(), timer::now());
+        Self { top, files, numbers, rows, is_complete, state: None, scanned, bytes: 0 }
+    }
+}
+
 impl MediaFile {
-    fn new(key: String, object: &records::Object) -> Self {
+    pub(super) fn new(key: String, object: &records::Object) -> Self {
         let holder = object.body.encryption.as_ref().map(|encryption| &encryption.holder);
         Self {
             facts: FileFacts::of(object),
@@ -208,10 +220,7 @@ impl FileLayer<'_> {
                 break;
             }
         }
-        files.shrink_to_fit();
-        pair_namesakes(&mut files);
-        let (numbers, is_complete) = (OnceCell::new(), after.is_none());
-        Ok(PhotoLibrary { files, numbers, rows, is_complete, state, scanned: timer::now(), bytes })
+        Ok(PhotoLibrary { state, bytes, ..PhotoLibrary::new(top, files, rows, after.is_none()) })
     }
 
     /// Returns the next [`ROWS`] objects below a folder, or the object of a file.

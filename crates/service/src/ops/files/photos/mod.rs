@@ -1,14 +1,16 @@
 //! The photos and films of a person, by their capture dates.
 //!
 //! `library` lists the photos of a place, `dates` reads their capture dates, and `timeline` sorts them for one caller.
+//! `excerpt` gives the first page of a large place without its list.
 //!
 //! Invariants:
 //! - No write of an object does anything for the timeline. The rows of the objects alone say which photos exist.
-//! - A file appears in a reply only if the caller may list its place and read the file. The same holds for its month.
+//! - A file appears in a reply only if the caller may list its place and its folder, and read the file. The same holds for its month.
 //!
 //! `console` calls this module, and `drive` finds pictures by number in its libraries.
 
 mod dates;
+mod excerpt;
 pub(super) mod library;
 mod timeline;
 
@@ -57,9 +59,5 @@ impl FileLayer<'_> {
         };
         Ok(check_requester_pays(self.context.identity, &bucket.row, false).is_ok()
             && self.allows(bucket, access).await?)
-    }
-
-    pub(super) async fn may_get(&self, bucket: &OpenBucket, key: &str) -> Result<bool, Error> {
-        self.allows(bucket, FileAccess::Object(Operation::GetObject, key)).await
     }
 }

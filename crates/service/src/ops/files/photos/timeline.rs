@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use serde::Deserialize;
 use serde::Serialize;
@@ -37,6 +38,8 @@ pub struct TimelineQuery {
     /// Seconds by which the reader's clock is ahead of UTC, for files without a local time.
     zone: i64,
     after: Option<TimelinePosition>,
+    /// `true` if the first page may lack the latest changes. It is then `pending`.
+    accepts_outdated: bool,
 }
 
 /// A photo, a film, or both as a Live Photo.
@@ -61,7 +64,7 @@ pub struct TimelinePage {
     next: Option<TimelinePosition>,
     /// The starts of all months that have items.
     months: BTreeSet<i64>,
-    /// `true` if some capture dates have not been read yet.
+    /// `true` if some capture dates have not been read yet, or the page is outdated.
     pending: bool,
     /// `false` if a place exceeds a limit, is unavailable, or may only be listed folder by folder.
     complete: bool,
@@ -88,6 +91,25 @@ fn other_half<'a>(library: &'a PhotoLibrary, file: &MediaFile) -> Option<&'a Med
     (is_near && own.duration.or(others.duration)? <= MOTION_MAX).then_some(other)
 }
 
+/// Returns the files with their times, in the order of the timeline.
+fn newest_first(library: &PhotoLibrary, zone: i64) -> Vec<(i64, &MediaFile)> {
+    let mut sorted = Vec::from_iter(library.files.iter().rev().map(|file| (local_time(file, zone), file)));
+    sorted.sort_by_key(|(time, _)| Reverse(*time));
+    sorted
+}
+
+/// Returns the items that decide the first page of a caller who may read them: the newest, and one of each month.
+pub(super) fn first_page_files(library: &PhotoLibrary, zone: i64) -> Vec<&MediaFile> {
+    let (mut files, mut month) = (Vec::new(), i64::MAX);
+    for (time, file) in newest_first(library, zone) {
+        if (files.len() <= PAGE || time < month) && !(file.is_film && other_half(library, file).is_some()) {
+            month = start_of_month(time);
+            files.push(file);
+        }
+    }
+    files
+}
+
 impl FileLayer<'_> {
     /// Returns a page of the photos and films below one folder, or in all places of the caller. The newest come first.
     pub async fn timeline(&self, query: &TimelineQuery) -> Result<TimelinePage, Error> {
@@ -98,9 +120,11 @@ impl FileLayer<'_> {
         let (mut page, mut rows) = (TimelinePage { complete, ..TimelinePage::default() }, 0);
         for (bucket, top) in places {
             if rows < ROWS_MAX
-                && let Some(library) = self.if_available(self.dated_library(&bucket, &top).await)?
+                && let Some((library, is_outdated)) =
+                    self.if_available(Box::pin(self.library_for(query, &bucket, &top)).await)?
             {
                 self.add_to_timeline(&mut page, query, &bucket, &library).await?;
+                page.pending |= is_outdated;
                 page.complete &= library.is_complete;
                 rows += library.rows;
             } else {
@@ -114,6 +138,27 @@ impl FileLayer<'_> {
         Ok(page)
     }
 
+    /// Returns the library of a place, or an excerpt that is enough for the query. Also returns whether that is outdated.
+    async fn library_for(
+        &self,
+        query: &TimelineQuery,
+        bucket: &OpenBucket,
+        top: &str,
+    ) -> Result<(Arc<PhotoLibrary>, bool), Error> {
+        let is_first = query.after.is_none() && query.within.is_none();
+        if is_first
+            && let Some((excerpt, is_outdated)) =
+                self.excerpt(bucket, top, query.zone, query.accepts_outdated).await?
+        {
+            return Ok((Arc::new(excerpt), is_outdated));
+        }
+        let library = self.dated_library(bucket, top).await?;
+        if is_first {
+            self.store_excerpt(bucket, &library, query.zone).await;
+        }
+        Ok((library, false))
+    }
+
     /// Keeps one item more than a page has, which shows that another page follows.
     async fn add_to_timeline(
         &self,
@@ -122,9 +167,7 @@ impl FileLayer<'_> {
         bucket: &OpenBucket,
         library: &PhotoLibrary,
     ) -> Result<(), Error> {
-        let mut sorted =
-            Vec::from_iter(library.files.iter().rev().map(|file| (local_time(file, query.zone), file)));
-        sorted.sort_by_key(|(time, _)| Reverse(*time));
+        let sorted = newest_first(library, query.zone);
         let start = query.after.as_ref().map_or(0, |(after, name, key)| {
             let after = (*after, name.as_str(), key.as_str());
             sorted.partition_point(|(time, file)| (*time, bucket.name.as_str(), &*file.key) >= after)
@@ -145,7 +188,7 @@ impl FileLayer<'_> {
         page.entries.sort_by(|one, other| other.position.cmp(&one.position));
         page.entries.truncate(PAGE + 1);
         let pending = library.files.iter().filter(|file| file.is_pending());
-        page.pending |= self.first_readable(bucket, pending).await?.is_some();
+        page.pending |= self.first_readable(bucket, &library.top, pending).await?.is_some();
         Ok(())
     }
 
@@ -157,8 +200,8 @@ impl FileLayer<'_> {
         file: &MediaFile,
         taken: i64,
     ) -> Result<Option<TimelineItem>, Error> {
-        let other = self.first_readable(bucket, other_half(library, file)).await?;
-        if file.is_film && other.is_some() || !self.may_get(bucket, &file.key).await? {
+        let other = self.first_readable(bucket, &library.top, other_half(library, file)).await?;
+        if file.is_film && other.is_some() || !self.may_know(bucket, &library.top, &file.key).await? {
             return Ok(None);
         }
         let entry = |file: &MediaFile| {

@@ -50,7 +50,8 @@ async function load(bucket, file, signal) {
   for (let attempt = 0; ; attempt++) {
     await new Promise(resolve => setTimeout(resolve, attempt ? 500 * 2 ** attempt : PASSING));
     try {
-      return await inTurn(async () => (signal.throwIfAborted(), fetchPicture(bucket, file, 'small', signal)));
+      // The server finishes an aborted request too, so fast scrolling would fill its queue.
+      return await inTurn(async () => (signal.throwIfAborted(), fetchPicture(bucket, file, 'small')));
     } catch (/** @type {any} */ error) {
       if (error.status >= 400 && error.status < 500 && error.status !== 429) return null;
       if (signal.aborted || attempt === ATTEMPTS) throw error;
