@@ -17,6 +17,9 @@ BASE, BASE_BYTES = 400, 60_000
 # Limit of the copy per second, so that the server is killed in the middle of it.
 RATE = "10MiB"
 
+# The limit while servers start and the drill reads all data. On a busy machine, that takes longer than the whole copy.
+WAITING_RATE = "100KiB"
+
 # Longest time until the first kill at the end, and how much it grows with each, until the migration has enough time. So each phase
 # is hit at some time.
 FIRST_KILL, LONGER = 1.0, 0.5
@@ -47,7 +50,7 @@ class MovingFleet(Fleet):
 
     def begin(self) -> None:
         """Begins the migration, and starts the new servers, which wait for its end."""
-        for words in (("job", "rate", "migrate", RATE), ("migrate",)):
+        for words in (("job", "rate", "migrate", WAITING_RATE), ("migrate",)):
             done = self.command(*words)
             if done.returncode != 0:
                 raise AssertionError(f"holdall {' '.join(words)}: {done.stderr}")
@@ -57,7 +60,7 @@ class MovingFleet(Fleet):
         """Returns whether the new servers have all data."""
         return all(server.has("ready") for server in self.servers)
 
-    def resume(self) -> None:
+    def resume(self, rate: str) -> None:
         """Starts the old server again, and repeats the command as the documentation says."""
         if self.has_moved():
             return
@@ -67,6 +70,7 @@ class MovingFleet(Fleet):
             # It does not start again when its data has moved, which the new servers notice a moment later.
             until("the new servers to be ready", self.has_moved, 30)
             return
+        self.command("job", "rate", "migrate", rate)
         done = self.command("migrate")
         if done.returncode != 0 and not self.has_moved():
             until(f"the new servers to be ready after {done.stderr!r}", self.has_moved, 30)
@@ -85,6 +89,7 @@ class MigrationDrill(Drill):
             self.load.lay_base(BASE, BASE_BYTES)
             self.fleet.begin()
             for _ in range(self.cycles):
+                self.fleet.command("job", "rate", "migrate", RATE)
                 self.cycle()
             if self.fleet.has_moved():
                 self.outcome.fail("the data moved before the server was killed often enough")
@@ -95,7 +100,7 @@ class MigrationDrill(Drill):
                     self.load.running(self.random.uniform(0, FIRST_KILL + kills * LONGER))
                     kills += 1
                     self.fleet.old.kill()
-                    self.fleet.resume()
+                    self.fleet.resume("0")
                 self.load.running(1)
             self.outcome.figure(f"{kills} more kills until the data had moved")
             # One object in the part store marks it.
@@ -103,4 +108,4 @@ class MigrationDrill(Drill):
 
 
 MIGRATION = Fault("migration", "`kill -9` of a server whose data moves to shared engines", "postgres", "s3",
-                  lambda fleet, _: fleet.old.kill(), lambda fleet: fleet.resume())
+                  lambda fleet, _: fleet.old.kill(), lambda fleet: fleet.resume(WAITING_RATE))

@@ -21,7 +21,7 @@ import server as holdall
 
 # Indented lines between two empty lines.
 BLOCK = re.compile(r"(?<=\n\n)(?:    .*\n)+")
-CLIENT = re.compile(r"^ *(aws|mc|rclone|curl|wget) [^=]", re.MULTILINE)
+CLIENT = re.compile(r"^ *(?:\w+\(\) \{ )?(aws|mc|rclone|curl|wget) [^=]", re.MULTILINE)
 
 # The pages that have a walkthrough.
 WALKED: set[str] = set()

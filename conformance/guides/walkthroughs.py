@@ -101,6 +101,7 @@ def directories(guide: Guide) -> None:
         guide.run(f"{session.format(**reply)} aws s3 cp password.txt s3://photos/")
         if grant.startswith("aws"):
             guide.run("aws iam detach-group-policy --group-name staff --policy-arn arn:aws:iam::aws:policy/AmazonS3FullAccess")
+    true("/openid/files/Design%20team/" in guide.type("aws iam create-group --group-name design"), "the path of the group of a provider")
 
 
 @walkthrough("docs/encryption.md")

@@ -17,7 +17,7 @@ async function everyLink(visitor) {
   for (const name of titles) {
     await visitor.click(name);
     await page.getByRole("heading", { name }).waitFor();
-    await page.locator("main .rows, main .empty").waitFor();
+    await page.locator(name === "Photos" ? "main .timeline li" : "main .rows, main .empty").waitFor();
     assert.equal(await page.locator("#navigation [aria-current]").innerText(), name);
     assert.equal(await page.locator(".problem").or(page.getByText("Links of all people")).count(), 0);
     await isPlain(visitor);
