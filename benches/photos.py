@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 """Measures what photos cost a server with one volume, and prints the results as JSON. It needs libvips.
 
-    photos.py PROGRAM DIRECTORY {thumbnail,timeline,arrival} [--count N] [--photo FILE.jpg]
+    photos.py PROGRAM DIRECTORY {thumbnail,timeline,arrival,gallery} [--count N] [--photo FILE.jpg]
 
-- thumbnail: the CPU time of N thumbnails against `vipsthumbnail`, and of stored ones against a GET of the same size.
+- thumbnail: the CPU time of N thumbnails against `vipsthumbnail`, and of repeated ones against GETs of the same size, also after a restart.
 - timeline: CPU time and bytes of the first screen of N photos: its page of the timeline, and 40 stored thumbnails. The other photos are tiny.
-- arrival: the latency of another person's GET while a phone uploads N photos and asks for their thumbnails and dates, and the memory.
+- arrival: the latency of another person's GET, and the memory, while a phone uploads N photos and the server reads their dates.
+- gallery: the same, and the phone also waits for the thumbnail of each photo.
 
+The phone stands for another machine, so it runs only on idle processors.
 Without `--photo`, the photo is noise of 12 megapixels. `arrival` needs disk space for N copies of it.
 """
 
@@ -36,7 +38,7 @@ import server as holdall
 from s3 import Client
 
 TINY = (ROOT / "tests/fuzz/seeds/capture/photo.jpg").read_bytes()
-SCREEN, WRITERS, PHONE_CONNECTIONS = 40, 16, 2
+SCREEN, WRITERS, PHONE_CONNECTIONS, IDLE_GETS = 40, 16, 2, 2000
 
 
 class Person:
@@ -96,6 +98,14 @@ class Site:
             work(number)
         return round((cpu_seconds([self.server.process.pid]) - before) * 1000 / rounds, 3)
 
+    def restart(self, person: Person) -> None:
+        """Empties the caches of the server, and waits until the jobs of its start have ended."""
+        self.server.stop()
+        self.server.start()
+        person.client.connection.close()
+        while self.cpu_ms(1, lambda _: time.sleep(2)) > 20:
+            pass
+
     def memory_mib(self) -> int:
         """Returns the peak RSS of the server, plus those of its present children."""
         pids, total = [str(self.server.process.pid)], 0
@@ -126,17 +136,20 @@ def thumbnail(site: Site, photo: pathlib.Path, count: int) -> dict[str, Any]:
     ann = site.person("ann")
     ann.in_parallel(1, count, lambda person, number: person.file("PUT", key_of(number), photo.read_bytes()))
     first = site.cpu_ms(count, lambda number: ann.thumbnail(key_of(number)))
-    from_rows = site.cpu_ms(count, lambda number: ann.thumbnail(key_of(number)))
-    ann.file("PUT", "small", ann.thumbnail(key_of(0)))
-    again = site.cpu_ms(50 * count, lambda number: ann.thumbnail(key_of(number % count)))
-    get = site.cpu_ms(50 * count, lambda _: ann.file("GET", "small"))
+    second = site.cpu_ms(count, lambda number: ann.thumbnail(key_of(number)))
+    ann.in_parallel(1, count, lambda person, number: person.file("PUT", str(number), person.thumbnail(key_of(number))))
+    get = site.cpu_ms(10 * count, lambda number: ann.file("GET", str(number % count)))
+    site.restart(ann)
+    stored = site.cpu_ms(count, lambda number: ann.thumbnail(key_of(number)))
+    site.restart(ann)
+    first_get = site.cpu_ms(count, lambda number: ann.file("GET", str(number)))
     before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
     for _ in range(count):
         subprocess.run(["vipsthumbnail", photo, "--size", "960x320", "-o", f"{site.folder}/small.jpg[Q=70,strip]"], check=True)
     vips = (sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before) * 1000 / count
     return {"first_cpu_ms": first, "vipsthumbnail_cpu_ms": round(vips, 1), "first_to_vips": round(first / vips, 2),
-            "second_cpu_ms": from_rows, "later_cpu_ms": again, "get_cpu_ms": get,
-            "second_to_get": round(from_rows / get, 2), "later_to_get": round(again / get, 2)}
+            "second_cpu_ms": second, "get_cpu_ms": get, "second_to_get": round(second / get, 2),
+            "after_restart_cpu_ms": stored, "get_after_restart_cpu_ms": first_get, "after_restart_to_get": round(stored / first_get, 2)}
 
 
 def timeline(site: Site, photo: pathlib.Path, count: int) -> dict[str, Any]:
@@ -144,30 +157,35 @@ def timeline(site: Site, photo: pathlib.Path, count: int) -> dict[str, Any]:
     ann.in_parallel(WRITERS, count, lambda person, number: person.file("PUT", key_of(number), dated(real if number < SCREEN else TINY, number)))
 
     def screen(_: object = None) -> int:
-        page = ann.send("POST", "/-/api/files/timeline", b"{}")
+        page = ann.send("POST", "/-/api/files/timeline", b'{"accepts_outdated": true}')
         keys = [item["key"] for item in json.loads(page)["entries"][:SCREEN]]
         if keys != [key_of(number) for number in range(min(count, SCREEN))]:
             raise SystemExit(f"the timeline begins with {keys}")
         return len(page) + sum(len(ann.thumbnail(key)) for key in keys)
 
+    def update(_: object) -> None:
+        """Does what the page does after it has shown an outdated screen."""
+        ann.read_dates()
+        ann.send("POST", "/-/api/files/timeline", b"{}")
+
     results = {"reading_all_dates_cpu_ms": site.cpu_ms(1, lambda _: ann.read_dates()),
                "screen_without_thumbnails_cpu_ms": site.cpu_ms(1, screen),
                "screen_bytes": screen(), "screen_cpu_ms": site.cpu_ms(10, screen),
                "screen_after_change_cpu_ms": site.cpu_ms(10, lambda number: screen(ann.file("PUT", f"{number}.txt"))),
-               "peak_mib": site.memory_mib()}
-    site.server.stop()
-    site.server.start()
-    ann.client.connection.close()
+               "update_after_change_cpu_ms": site.cpu_ms(1, update), "peak_mib": site.memory_mib()}
+    site.restart(ann)
     return results | {"screen_after_restart_cpu_ms": site.cpu_ms(1, screen)}
 
 
-def arrival(site: Site, photo: pathlib.Path, count: int) -> dict[str, Any]:
+def arrival(site: Site, photo: pathlib.Path, count: int, has_gallery: bool = False) -> dict[str, Any]:
     ann, bob, real, memory = site.person("ann"), site.person("bob"), photo.read_bytes(), []
     bob.file("PUT", "small", os.urandom(4096))
 
     def upload(person: Person, number: int) -> None:
+        os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
         person.file("PUT", key_of(number), dated(real, number))
-        person.thumbnail(key_of(number))
+        if has_gallery:
+            person.thumbnail(key_of(number))
         if number % 100 == 0:
             person.read_dates()
 
@@ -182,7 +200,7 @@ def arrival(site: Site, photo: pathlib.Path, count: int) -> dict[str, Any]:
             time.sleep(0.01)
         return round(1000 * statistics.quantiles(times, n=100, method="inclusive")[-1], 2)
 
-    idle, start = p99_ms(lambda done: done < max(count, 100)), time.monotonic()
+    idle, start = p99_ms(lambda done: done < IDLE_GETS), time.monotonic()
     # In a thread, the phone would compete with the measurement for the lock of the interpreter.
     phone = multiprocessing.get_context("fork").Process(target=ann.in_parallel, args=(PHONE_CONNECTIONS, count, upload), daemon=True)
     phone.start()
@@ -191,6 +209,10 @@ def arrival(site: Site, photo: pathlib.Path, count: int) -> dict[str, Any]:
         raise SystemExit("an upload has failed")
     return {"idle_p99_ms": idle, "busy_p99_ms": busy, "busy_to_idle": round(busy / idle, 2), "peak_mib": max(memory),
             "seconds": round(time.monotonic() - start)}
+
+
+def gallery(site: Site, photo: pathlib.Path, count: int) -> dict[str, Any]:
+    return arrival(site, photo, count, has_gallery=True)
 
 
 def noise(folder: str) -> pathlib.Path:
@@ -202,7 +224,7 @@ def noise(folder: str) -> pathlib.Path:
 
 
 def main() -> None:
-    measurements = {"thumbnail": (thumbnail, 300), "timeline": (timeline, 50_000), "arrival": (arrival, 5000)}
+    measurements = {"thumbnail": (thumbnail, 300), "timeline": (timeline, 50_000), "arrival": (arrival, 5000), "gallery": (gallery, 5000)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program")
     parser.add_argument("directory", type=os.path.abspath)
