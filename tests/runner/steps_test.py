@@ -52,7 +52,7 @@ class Steps(unittest.TestCase):
         self.assertCountEqual(faults, re.findall(r"drill\.py --short --only (\w+)", COMMANDS))
 
     def test_a_step_provides_what_each_ignored_test_needs(self):
-        provided = {"HOLDALL_TEST_POSTGRES", "HOLDALL_TEST_ON_ROOT", *rust.VARIABLE.findall(COMMANDS)}
+        provided = {"HOLDALL_TEST_POSTGRES", "HOLDALL_TEST_ON_ROOT", "HOLDALL_TEST_PEBBLE", *rust.VARIABLE.findall(COMMANDS)}
         for path, text in rust_sources():
             for reason in re.findall(r"^ *#\[ignore(.*)\]", text, re.MULTILINE):
                 variables = set(rust.VARIABLE.findall(reason))
