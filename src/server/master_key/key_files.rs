@@ -1,6 +1,7 @@
 //! The copies of the key ring in files on the volumes.
 //!
 //! A file has fewer keys than the row if its volume has missed a rotation, and more after a rollback of the metadata alone.
+//! A plain ring has no checksum, so a damaged key looks like another key.
 
 use std::cmp::Reverse;
 use std::io;
@@ -11,10 +12,13 @@ use zeroize::Zeroizing;
 
 use super::sealing::is_damaged;
 use super::sealing::open;
+use super::sealing::unusable;
 use crate::server::Error;
 use holdall_core::config::Credentials;
 use holdall_core::crypto::KeyRing;
+use holdall_core::crypto::MasterKey;
 use holdall_core::sys::disk::read_private_file;
+use holdall_core::sys::disk::read_short_file;
 use holdall_core::sys::disk::read_text_file;
 use holdall_core::sys::disk::replace_private_file;
 use holdall_core::sys::disk::would_lock_out_owner;
@@ -22,6 +26,9 @@ use holdall_store::store::KEY_FILE;
 
 /// Number of volumes with a copy of the file.
 const COPIES: usize = 3;
+
+/// Size above which a file is no damaged ring, in bytes.
+const FILE_BYTES_MAX: u64 = 1 << 20;
 
 /// Refuses root on the volumes of another user, whose server could not start afterwards.
 pub(in crate::server) fn check_user(volumes: &[PathBuf]) -> Result<(), Error> {
@@ -34,37 +41,100 @@ pub(in crate::server) fn check_user(volumes: &[PathBuf]) -> Result<(), Error> {
     }
 }
 
+/// A file that is missing, unreadable or not hexadecimal, with the number of keys that it may have.
+struct UnreadKeys(usize);
+
 /// Ignores the mode of the file: one that others may read is replaced, so its keys must be in the ring by then.
-fn read(volume: &Path) -> Option<Vec<u8>> {
-    hex::decode(read_text_file(&volume.join(KEY_FILE)).ok()?.trim()).ok()
+fn read(volume: &Path) -> Result<Vec<u8>, UnreadKeys> {
+    let path = volume.join(KEY_FILE);
+    let stored = read_text_file(&path).ok().and_then(|text| hex::decode(text.trim()).ok());
+    stored.ok_or_else(|| match read_short_file(&path, FILE_BYTES_MAX) {
+        Ok(digits) => UnreadKeys(digits.len().div_ceil(2) / MasterKey::BYTES),
+        Err(error)
+            if matches!(
+                error.kind(),
+                io::ErrorKind::NotFound | io::ErrorKind::NotADirectory | io::ErrorKind::IsADirectory
+            ) =>
+        {
+            UnreadKeys(0)
+        }
+        Err(_) => UnreadKeys(usize::MAX),
+    })
 }
 
-/// Returns the content of the first file with the most keys. Damaged files come last.
-pub(super) fn latest(volumes: &[PathBuf], credentials: &Credentials) -> Option<Vec<u8>> {
-    volumes
-        .iter()
-        .filter_map(|volume| read(volume))
-        .min_by_key(|stored| (is_damaged(stored, credentials), Reverse(KeyRing::count_in(stored))))
+/// Returns the ring of a deployment that has lost its row, or `None` if no volume has a key. The file with the most keys and copies
+/// decides which key encrypts. That file may be the damaged one, so the keys of all others decrypt too.
+pub(super) fn recover(volumes: &[PathBuf], credentials: &Credentials) -> Result<Option<KeyRing>, Error> {
+    let files = Vec::from_iter(volumes.iter().filter_map(|volume| Some((read(volume).ok()?, volume))));
+    let rank = |(stored, _): &&(Vec<u8>, _)| {
+        let copies = files.iter().filter(|(other, _)| other == stored).count();
+        (
+            is_damaged(stored, credentials),
+            Reverse(KeyRing::count_in(stored)),
+            open(stored, credentials).is_err(),
+            Reverse(copies),
+        )
+    };
+    let advice = |volume: &Path| {
+        format!(
+            "if {} is damaged or unreadable, replace it with a copy. The metadata has no key, so encrypted objects depend on this file",
+            volume.join(KEY_FILE).display()
+        )
+    };
+    let Some((best, volume)) = files.iter().min_by_key(rank) else {
+        let unread = volumes.iter().find(|volume| matches!(read(volume), Err(UnreadKeys(1..))));
+        return unread.map_or(Ok(None), |volume| Err(unusable(&advice(volume))));
+    };
+    let best =
+        open(best, credentials).map_err(|error| Error::Other(format!("{error}. Or, {}", advice(volume))))?;
+    let others = files.iter().filter_map(|(stored, _)| open(stored, credentials).ok());
+    Ok(Some(others.fold(best, |ring, other| also_decrypting(ring, &other))))
 }
 
-/// Returns a ring with the later keys that the files have, and the volumes whose later keys these credentials do not open.
+fn also_decrypting(ring: KeyRing, other: &KeyRing) -> KeyRing {
+    let own = ring.ids();
+    if other.ids().iter().all(|id| own.contains(id)) { ring } else { ring.following(other).following(&ring) }
+}
+
+/// Returns a ring with all keys of the file of a volume.
+fn joined(ring: KeyRing, file: KeyRing, volume: &Path) -> KeyRing {
+    if file.extends(&ring) {
+        return file;
+    }
+    let joined = also_decrypting(ring.clone(), &file);
+    if joined.extends(&ring) {
+        tracing::warn!(
+            file = %volume.join(KEY_FILE).display(),
+            "a key file is damaged or from another history, and its keys only decrypt; repeat any rotation that the metadata has missed"
+        );
+    }
+    joined
+}
+
+/// Returns a ring with the keys that the files have, and the volumes whose files may have others. All histories of a
+/// deployment share the first key; any later one may exist in one file alone.
 pub(super) fn with_later_keys(
     own: &KeyRing,
+    has_second_site: bool,
     volumes: &[PathBuf],
     credentials: &Credentials,
 ) -> (KeyRing, Vec<PathBuf>) {
     let (ids, mut ring, mut unopened) = (own.ids(), own.clone(), Vec::new());
     for volume in volumes {
-        let Some(stored) = read(volume) else { continue };
-        match open(&stored, credentials) {
-            Ok(later) if later.extends(&ring) => ring = later,
-            Ok(known) if known.ids().iter().all(|id| ring.ids().contains(id)) => {}
-            // After rotations in two histories, the keys of the other one only decrypt.
-            Ok(other) if other.ids().first() == ids.first() => ring = ring.following(&other).following(&ring),
-            // The ring of another deployment, such as that of a standby before it joined.
-            Ok(_) => {}
-            Err(_) => unopened.extend((KeyRing::count_in(&stored) > ids.len()).then(|| volume.clone())),
-        }
+        let may_have_others = match read(volume).map(|stored| (open(&stored, credentials), stored)) {
+            // A standby has discarded the key that it generated before it joined.
+            Ok((Ok(other), _)) if has_second_site && other.ids().len() == 1 => false,
+            Ok((Ok(other), _)) => {
+                ring = joined(ring, other, volume);
+                false
+            }
+            Ok((Err(_), stored)) if is_damaged(&stored, credentials) => {
+                KeyRing::count_in(&stored) > ids.len()
+            }
+            Ok((Err(_), stored)) => KeyRing::count_in(&stored) > 1,
+            Err(UnreadKeys(count)) => count > ids.len(),
+        };
+        unopened.extend(may_have_others.then(|| volume.clone()));
     }
     (ring, unopened)
 }
@@ -72,8 +142,9 @@ pub(super) fn with_later_keys(
 /// Describes a volume whose later keys cannot be opened.
 pub(super) fn describe_unopened(volume: &Path) -> String {
     format!(
-        "{} is from a later rotation than the metadata, and cannot be opened: restart with its master key in \
-         HOLDALL_MASTER_KEY. If the file is damaged or that key is lost, delete the file and rotate again",
+        "{} is unreadable, damaged or has another master key, and may have a key that the metadata lacks: make it readable, \
+         or restart once with its master key in HOLDALL_OLD_MASTER_KEY (in HOLDALL_MASTER_KEY if that is not set). \
+         Otherwise move the file to a safe place, restart and rotate again",
         volume.join(KEY_FILE).display()
     )
 }

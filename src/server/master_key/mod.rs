@@ -27,7 +27,9 @@ use holdall_core::sys::entropy::Entropy;
 use holdall_engines::meta::Stored;
 use holdall_engines::meta::Transaction;
 use holdall_engines::meta::keys::SystemRow;
+use holdall_engines::meta::keys::recovery;
 use holdall_engines::meta::records::Cursor;
+use holdall_engines::meta::records::SiteProgress;
 use holdall_store::store::KEY_FILE;
 use holdall_store::store::PrivateFile;
 
@@ -50,7 +52,7 @@ pub(super) fn load_or_generate(
     credentials: &Credentials,
     entropy: &dyn Entropy,
 ) -> Result<LoadedRing, Error> {
-    let row = meta.read(&SystemRow::MasterKey.row())?;
+    let row = meta.read::<Cursor>(&SystemRow::MasterKey.row())?;
     let (own, is_current) = match load(row.as_ref(), files, credentials)? {
         Some(found) => found,
         None if files.may_generate => (KeyRing::generate(entropy), false),
@@ -58,7 +60,7 @@ pub(super) fn load_or_generate(
             return Err(unusable("none of the present volumes contains it, but an absent one may; mount it"));
         }
     };
-    let (ring, unopened) = key_files::with_later_keys(&own, &files.roots, credentials);
+    let (ring, unopened) = key_files::with_later_keys(&own, has_second_site(meta), &files.roots, credentials);
     let is_current = is_current && !ring.extends(&own);
     let current = row.as_ref().filter(|_| is_current).map(|row| row.record.position.clone());
     let stored = current.unwrap_or_else(|| sealed(&ring, credentials, entropy));
@@ -81,10 +83,10 @@ pub(super) fn rotate(
     entropy: &dyn Entropy,
 ) -> Result<KeyRing, Error> {
     let refusal = |reason: &str| Error::Other(format!("the key was not rotated: {reason}"));
-    let row = meta.read(&SystemRow::MasterKey.row())?;
+    let row = meta.read::<Cursor>(&SystemRow::MasterKey.row())?;
     let (own, _) =
         load(row.as_ref(), files, credentials)?.ok_or_else(|| refusal("the deployment has none yet"))?;
-    let (old, unopened) = key_files::with_later_keys(&own, &files.roots, credentials);
+    let (old, unopened) = key_files::with_later_keys(&own, has_second_site(meta), &files.roots, credentials);
     if let Some(volume) = unopened.first() {
         return Err(refusal(&key_files::describe_unopened(volume)));
     }
@@ -95,6 +97,10 @@ pub(super) fn rotate(
         return Err(refusal("another process has changed it; repeat the command"));
     }
     write_files(&stored, files).map(|()| ring)
+}
+
+fn has_second_site(meta: &impl KeyRow) -> bool {
+    matches!(meta.read::<SiteProgress>(&recovery::site_progress()), Ok(Some(_)))
 }
 
 /// Writes the files after a command has stored a new key.
@@ -113,21 +119,19 @@ fn load(
 ) -> Result<Option<(KeyRing, bool)>, Error> {
     match row {
         Some(row) => unseal(&row.record.position, credentials).map(Some),
-        None => key_files::latest(&files.roots, credentials)
-            .map(|stored| Ok((open(&stored, credentials)?, false)))
-            .transpose(),
+        None => Ok(key_files::recover(&files.roots, credentials)?.map(|ring| (ring, false))),
     }
 }
 
 /// Returns the file for volumes that get a metadata replica while the server runs.
 pub(super) fn private_file(meta: &impl KeyRow) -> Result<Option<PrivateFile>, Error> {
-    let row = meta.read(&SystemRow::MasterKey.row())?;
+    let row = meta.read::<Cursor>(&SystemRow::MasterKey.row())?;
     Ok(row.map(|row| PrivateFile { name: KEY_FILE, text: Zeroizing::new(hex::encode(&row.record.position)) }))
 }
 
 /// Checks that the operator's key opens the stored key, if there is one. Changes nothing.
 pub(super) fn check(meta: &impl KeyRow, credentials: &Credentials) -> Result<(), Error> {
-    let Some(row) = meta.read(&SystemRow::MasterKey.row())? else { return Ok(()) };
+    let Some(row) = meta.read::<Cursor>(&SystemRow::MasterKey.row())? else { return Ok(()) };
     open(&row.record.position, credentials).map(drop)
 }
 
@@ -137,7 +141,7 @@ pub(super) fn is_lost(
     files: &CredentialFiles,
     credentials: &Credentials,
 ) -> Result<bool, Error> {
-    Ok(load(meta.read(&SystemRow::MasterKey.row())?.as_ref(), files, credentials).is_err())
+    Ok(load(meta.read::<Cursor>(&SystemRow::MasterKey.row())?.as_ref(), files, credentials).is_err())
 }
 
 /// Replaces a lost master key by a new one.

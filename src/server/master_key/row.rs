@@ -11,17 +11,18 @@ use holdall_engines::meta::Stored;
 use holdall_engines::meta::Transaction;
 use holdall_engines::meta::keys::SystemRow;
 use holdall_engines::meta::records::Cursor;
+use holdall_engines::meta::records::Record;
 
 /// Metadata that contains the row of the master key.
 pub(in crate::server) trait KeyRow {
-    fn read(&self, key: &RowKey) -> Result<Option<Stored<Cursor>>, Error>;
+    fn read<R: Record>(&self, key: &RowKey) -> Result<Option<Stored<R>>, Error>;
     /// Commits a transaction. Returns `false` after a conflict.
     fn write(&self, transaction: Transaction) -> Result<bool, Error>;
 }
 
 impl KeyRow for MetadataStore {
-    fn read(&self, key: &RowKey) -> Result<Option<Stored<Cursor>>, Error> {
-        Ok(self.get::<Cursor>(key, ReadLevel::Any)?.into_option())
+    fn read<R: Record>(&self, key: &RowKey) -> Result<Option<Stored<R>>, Error> {
+        Ok(self.get::<R>(key, ReadLevel::Any)?.into_option())
     }
 
     fn write(&self, transaction: Transaction) -> Result<bool, Error> {
@@ -30,8 +31,8 @@ impl KeyRow for MetadataStore {
 }
 
 impl KeyRow for SqlMetadataStore {
-    fn read(&self, key: &RowKey) -> Result<Option<Stored<Cursor>>, Error> {
-        Ok(runtime()?.block_on(self.get::<Cursor>(key))?)
+    fn read<R: Record>(&self, key: &RowKey) -> Result<Option<Stored<R>>, Error> {
+        Ok(runtime()?.block_on(self.get::<R>(key))?)
     }
 
     fn write(&self, transaction: Transaction) -> Result<bool, Error> {

@@ -148,3 +148,112 @@ fn meet_another_history(rotations: usize, mode: u32) {
     assert_eq!(ids.last(), current.ids().last());
     assert!(foreign.ids().iter().all(|id| ids.contains(id)));
 }
+
+#[test]
+fn a_file_of_another_history_stays_until_its_master_key_is_given() {
+    let ([own, other], entropy) = ([(); 2].map(|()| TempDir::new().unwrap()), seeded());
+    let both = CredentialFiles { roots: vec![own.path().into(), other.path().into()], may_generate: true };
+    let meta = open(&own);
+    let start = |own, old| load_or_generate(&meta, &both, &keys(own, old), &entropy).unwrap();
+    start(None, None);
+    rotate(&meta, &places(&own), &keys(Some(1), None), &entropy).unwrap();
+    let foreign = rotate(&open(&other), &places(&other), &keys(Some(2), None), &entropy).unwrap();
+    assert_eq!(start(Some(1), None).problems.len(), 1);
+    let LoadedRing { ring, problems } = start(Some(1), Some(2));
+    assert!(problems.is_empty() && foreign.ids().iter().all(|id| ring.ids().contains(id)));
+    assert_eq!(start(Some(1), None).ring.ids(), ring.ids());
+}
+
+#[test]
+fn an_unreadable_file_is_reported_and_not_replaced() {
+    let ([intact, broken], none) = ([(); 2].map(|()| TempDir::new().unwrap()), keys(None, None));
+    let (meta, path) = (open(&intact), broken.path().join(KEY_FILE));
+    // Not even root can read a link to itself.
+    std::os::unix::fs::symlink(&path, &path).unwrap();
+    let start = |volume| load_or_generate(&meta, &places(volume), &none, &seeded());
+    assert!(start(&broken).is_err(), "it may be the only copy");
+    start(&intact).unwrap();
+    assert!(rotate(&meta, &places(&broken), &none, &seeded()).is_err());
+    let LoadedRing { ring, problems } = start(&broken).unwrap();
+    assert_eq!((ring.ids().len(), problems.len(), path.is_symlink()), (1, 1, true));
+}
+
+/// Changes one digit of a key file to another of these two characters. Returns the new text.
+fn damage(volume: &TempDir, position: usize, characters: [&str; 2]) -> String {
+    let path = volume.path().join(KEY_FILE);
+    let mut text = read_private_file(&path).unwrap().unwrap();
+    text.replace_range(
+        position..=position,
+        characters[usize::from(text[position..].starts_with(characters[0]))],
+    );
+    holdall_core::sys::disk::replace_private_file(&path, text.as_bytes()).unwrap();
+    text
+}
+
+#[test]
+fn a_rebuild_loses_no_key_to_one_damaged_file() {
+    let (entropy, none) = (seeded(), keys(None, None));
+    for (count, position) in [(2, 0), (2, 64), (3, 0), (3, 64)] {
+        let volumes = Vec::from_iter((0..count).map(|_| TempDir::new().unwrap()));
+        let roots = volumes.iter().map(|volume| volume.path().to_owned()).collect();
+        let (files, lost) = (CredentialFiles { roots, may_generate: true }, open(&volumes[0]));
+        load_or_generate(&lost, &files, &none, &entropy).unwrap();
+        let before = rotate(&lost, &files, &none, &entropy).unwrap().ids();
+        damage(&volumes[0], position, ["0", "1"]);
+        let LoadedRing { ring, problems } =
+            load_or_generate(&open(&volumes[1]), &files, &none, &entropy).unwrap();
+        let after = ring.ids();
+        assert!(problems.is_empty() && before.iter().all(|id| after.contains(id)), "{count} {position}");
+        assert!(
+            count == 2 || after.starts_with(&before) && after.last() == before.last(),
+            "the majority decides"
+        );
+    }
+}
+
+#[test]
+fn a_damaged_file_is_replaced_only_if_the_ring_has_its_later_key() {
+    let (entropy, none) = (seeded(), keys(None, None));
+    for (characters, is_outdated, stays) in
+        [(["0", "1"], true, false), (["g", "h"], true, true), (["g", "h"], false, false)]
+    {
+        let [volume, other] = [(); 2].map(|()| TempDir::new().unwrap());
+        let (outdated, current, files) = (open(&volume), open(&other), places(&volume));
+        load_or_generate(&outdated, &files, &none, &entropy).unwrap();
+        let later = rotate(&current, &files, &none, &entropy).unwrap().ids()[1];
+        let (damaged, meta) =
+            (Some(damage(&volume, 0, characters)), if is_outdated { &outdated } else { &current });
+        let LoadedRing { ring, problems } = load_or_generate(meta, &files, &none, &entropy).unwrap();
+        let text = read_private_file(&volume.path().join(KEY_FILE)).unwrap();
+        assert_eq!([!problems.is_empty(), text == damaged, !ring.ids().contains(&later)], [stays; 3]);
+    }
+}
+
+#[test]
+fn a_file_that_returns_after_a_rebuild_decrypts_again() {
+    for credentials in [keys(None, None), keys(Some(1), None)] {
+        let ([saved, rebuilt], entropy) = ([(); 2].map(|()| TempDir::new().unwrap()), seeded());
+        let key = |meta, volume| {
+            load_or_generate(&open(meta), &places(volume), &credentials, &entropy).unwrap().ring.master_key()
+        };
+        let secret = key(&saved, &saved).seal(b"secret", "p", &entropy);
+        assert_eq!(
+            [&rebuilt, &saved].map(|volume| key(&rebuilt, volume).open(&secret, "p").is_ok()),
+            [false, true]
+        );
+    }
+}
+
+#[test]
+fn a_rebuild_prefers_the_file_that_opens_and_names_one_that_does_not() {
+    let ([first, second], sealing) = ([(); 2].map(|()| TempDir::new().unwrap()), keys(Some(1), None));
+    let both = CredentialFiles { roots: vec![first.path().into(), second.path().into()], may_generate: true };
+    let alone = places(&first);
+    let ids = |meta, files| {
+        load_or_generate(&open(meta), files, &sealing, &seeded()).map(|loaded| loaded.ring.ids())
+    };
+    let before = ids(&first, &both).unwrap();
+    damage(&first, 4, ["0", "1"]);
+    assert!(ids(&second, &alone).unwrap_err().to_string().contains(KEY_FILE));
+    assert_eq!(ids(&second, &both).unwrap(), before);
+}
