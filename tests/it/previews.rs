@@ -1,17 +1,25 @@
 //! The store of previews: its encryption, its limits and its sweep.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use holdall_core::crypto::DataKey;
+use holdall_core::sys::disk::Disk as _;
+use holdall_core::sys::disk::SimDisk;
 use holdall_engines::meta::Transaction;
+use holdall_engines::meta::keys;
 use holdall_engines::meta::keys::SystemRow;
 use holdall_engines::meta::records::PreviewChunk;
 use holdall_engines::meta::records::StoredCapture;
 use holdall_engines::meta::transfer::RawBytes;
 use holdall_store::store::Object;
+use holdall_store::store::captures::content_id;
 use holdall_store::store::fixture::Fixture;
 use holdall_store::store::fixture::body;
+use holdall_store::store::fixture::settings;
+use holdall_store::store::previews::PreviewName;
 use holdall_store::store::previews::PreviewSubject;
+use holdall_store::store::previews::excerpt::StoredExcerpt;
 
 fn subject(version: &Object, variant: usize) -> PreviewSubject<'_> {
     PreviewSubject { version, data_key: None, variant: variant.to_string() }
@@ -114,6 +122,51 @@ async fn a_damaged_row_keeps_no_preview_from_its_deletion() {
         fixture.meta.commit(damage).unwrap();
         previews.sweep(None, false).await.unwrap();
         assert_eq!((previews.bytes().await.unwrap(), chunks(&fixture).len()), (0, 0));
+    }
+}
+
+#[tokio::test]
+async fn an_excerpt_loses_the_names_of_deleted_files_and_leaves_with_its_folder() {
+    let fixture = Fixture::new(1, 1);
+    let (bucket, previews) = (fixture.bucket("photos").await, fixture.store.previews());
+    let names = ["first.jpg", "second.jpg"];
+    for key in names {
+        fixture.put(&bucket, key, b"photo").await;
+    }
+    let version = fixture.object(&bucket, names[0]).await.unwrap();
+    let id = bucket.record.id;
+    let files = names.map(|key| (key.into(), content_id(&version.record.head), ())).to_vec();
+    let json = serde_json::to_vec(&StoredExcerpt { state: None, zone: 0, rows: 2, is_complete: true, files });
+    previews.put(PreviewName::of_folder(id, ""), &json.unwrap(), None).await.unwrap();
+    for (deleted, left) in [("other", [true, true]), (names[0], [false, true]), (names[1], [false, false])] {
+        fixture.delete(&bucket, deleted).await;
+        // In a home, the deletion writes this row.
+        let mut change = Transaction::new();
+        change.put_empty(keys::files::folder_mark(id, ""));
+        fixture.meta.commit(change).unwrap();
+        previews.sweep(None, false).await.unwrap();
+        assert_eq!(names.map(|key| String::from_utf8_lossy(&chunks(&fixture)).contains(key)), left);
+    }
+    assert_eq!(previews.bytes().await.unwrap(), 0);
+}
+
+#[tokio::test]
+async fn previews_leave_the_last_free_space_to_uploads() {
+    for (free_mib, is_stored) in [(1500, false), (2500, true)] {
+        let (directory, disk) = (tempfile::tempdir().unwrap(), Arc::new(SimDisk::default()));
+        std::fs::create_dir(directory.path().join("disk0")).unwrap();
+        disk.set_available(free_mib << 20);
+        let directory = Fixture::open_on(directory, disk.clone(), 1, settings(1)).directory;
+        // Only the space of a volume with metadata counts, and RocksDB does not use the simulated disk.
+        disk.create_dirs(&directory.path().join("disk0/meta")).unwrap();
+        let fixture = Fixture::open_on(directory, disk, 1, settings(1));
+        let bucket = fixture.bucket("photos").await;
+        fixture.put(&bucket, "a", &body(1, 200_000)).await;
+        let version = fixture.object(&bucket, "a").await.unwrap();
+        assert_eq!(
+            fixture.store.previews().put(&subject(&version, 0), b"picture", None).await.unwrap(),
+            is_stored
+        );
     }
 }
 

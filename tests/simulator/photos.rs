@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use serde_json::Value;
 use serde_json::json;
 
 use crate::harness::client::Client;
 use crate::model::Bucket;
+use crate::model::BucketKind;
 use crate::site::Site;
 use crate::world::call;
 use crate::world::ensure;
@@ -34,6 +36,9 @@ pub fn check_timeline(site: &Site, client: &Client, bucket: &Bucket, may_list: b
     let query = json!({ "within": { "bucket": name, "folder": "" } });
     let ask = |what: &str| call(&console, "POST", &format!("/-/api/files/{what}"), &query);
     let (dates, page) = (ask("capture-dates"), ask("timeline"));
+    if bucket.settings.kind == BucketKind::Team {
+        check_first_screen(&console, name, may_list.then(|| json_of(&page)))?;
+    }
     if !may_list {
         let statuses = [dates.status, page.status];
         return ensure(statuses.iter().all(|status| matches!(status, 400 | 403)), || {
@@ -58,4 +63,25 @@ pub fn check_timeline(site: &Site, client: &Client, bucket: &Bucket, may_list: b
         shown.keys().eq(&keys) && has_dates && page["months"].as_array().unwrap().len() <= keys.len(),
         || format!("the timeline of {name} is {page}, and the readable films are {films:?}"),
     )
+}
+
+/// Checks that the first screen of all places has no other item of a bucket than the timeline of that bucket. Stored excerpts answer
+/// it, which other callers have left, and which may be outdated.
+fn check_first_screen(console: &Client, bucket: &str, exact: Option<Value>) -> Result<(), String> {
+    let items = |page: &Value| {
+        let all = page["entries"].as_array().into_iter().flatten().filter(|item| item["bucket"] == bucket);
+        Vec::from_iter(all.map(|item| (item["key"].clone(), item["etag"].clone())))
+    };
+    let exact = items(&exact.unwrap_or_default());
+    for accepts_outdated in [true, false] {
+        let reply =
+            call(console, "POST", "/-/api/files/timeline", &json!({ "accepts_outdated": accepts_outdated }));
+        let shown = if reply.status == 200 { items(&json_of(&reply)) } else { Vec::new() };
+        // The bucket is no place of a caller who reads it without being a member.
+        let is_right = shown == exact || shown.iter().all(|item| accepts_outdated && exact.contains(item));
+        ensure(reply.status < 500 && is_right, || {
+            format!("the first screen is {}, and {bucket} has {exact:?}", reply.text())
+        })?;
+    }
+    Ok(())
 }

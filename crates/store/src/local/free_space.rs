@@ -40,9 +40,10 @@ impl FreeSpace {
         }
     }
 
-    /// Returns whether the reserve is free. An unknown disk counts as one with enough space.
-    pub(super) fn has_reserve(&self) -> bool {
-        self.last().is_none_or(|space| volume::has_free_space(space, 0))
+    /// Returns whether a multiple of the reserve is free. An unknown disk counts as one with enough space.
+    pub(super) fn has_reserves(&self, count: u64) -> bool {
+        self.last()
+            .is_none_or(|space| space.available_bytes >= count * volume::reserve_bytes(space.total_bytes))
     }
 
     /// Returns whether the caller must read the free space now, because the last refresh is too old. If

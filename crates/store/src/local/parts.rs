@@ -277,15 +277,15 @@ impl LocalPartFiles {
         self.members().replicas()
     }
 
-    /// Checks a majority of the volumes with metadata. Absent volumes count as free: if their votes are missing, the
-    /// commit fails. The free space may be some seconds old.
-    pub(crate) fn has_room_for_rows(&self) -> bool {
+    /// Returns whether a majority of the volumes with metadata has a multiple of its reserve free. Absent volumes count as free:
+    /// if their votes are missing, the commit fails. The free space may be some seconds old.
+    pub(crate) fn has_reserves(&self, count: u64) -> bool {
         let members = self.members();
         let (mut voters, mut with_space) = (0, 0);
         for slot in members.voters() {
             slot.refresh_free_space();
             voters += 1;
-            with_space += usize::from(slot.volume().is_none() || slot.free_space().has_reserve());
+            with_space += usize::from(slot.volume().is_none() || slot.free_space().has_reserves(count));
         }
         voters == 0 || with_space > voters / 2
     }

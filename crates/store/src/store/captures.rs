@@ -79,7 +79,7 @@ impl CaptureStore<'_> {
         mut entries: Vec<StoredCapture>,
         is_in_use: impl Fn(u64) -> bool,
     ) -> Result<(), Error> {
-        if !self.store.parts.has_room_for_rows() {
+        if !self.store.parts.has_room_for_caches() {
             return Err(Error::NoSpace);
         }
         let new = BTreeSet::from_iter(entries.iter().map(|entry| entry.content));

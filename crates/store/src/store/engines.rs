@@ -425,8 +425,17 @@ impl PartEngine {
 
     /// Returns whether there is enough free space for new rows, so that the reserve for deletes remains.
     pub(crate) fn has_room_for_rows(&self) -> bool {
+        self.has_reserves(1)
+    }
+
+    /// Returns whether there is enough free space for rows that can be computed again. They must not be the reason why an upload fails.
+    pub(super) fn has_room_for_caches(&self) -> bool {
+        self.has_reserves(2)
+    }
+
+    fn has_reserves(&self, count: u64) -> bool {
         match self {
-            Self::Local(local) => local.has_room_for_rows(),
+            Self::Local(local) => local.has_reserves(count),
             Self::Remote(_) => true,
         }
     }

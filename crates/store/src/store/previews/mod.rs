@@ -3,10 +3,11 @@
 //! Invariants:
 //! - The id of a preview derives from the row and the content of its version, so only a caller that has read this version finds it.
 //!   Changes of objects therefore ignore previews, and [`PreviewStore::sweep`] deletes those that nobody can find any more.
-//! - The preview of a folder has no version and no fingerprint. It expires, and its reader checks whether it is outdated.
+//! - The preview of a folder, its [`excerpt`], has no version. Its reader checks whether it is outdated.
 //! - The preview of an encrypted version is encrypted with the data key of that version.
 //! - A description, its chunks and the total change in one commit, which requires that the total is unchanged.
 
+pub mod excerpt;
 mod sweep;
 
 use std::time::Duration;
@@ -145,7 +146,7 @@ impl PreviewStore<'_> {
         content: &[u8],
         lifetime: Option<Duration>,
     ) -> Result<bool, Error> {
-        if content.len() > PREVIEW_BYTES_MAX || !self.store.parts.has_room_for_rows() {
+        if content.len() > PREVIEW_BYTES_MAX || !self.store.parts.has_room_for_caches() {
             return Ok(false);
         }
         let PreviewName { row, source, fingerprint, data_key } = name.into();

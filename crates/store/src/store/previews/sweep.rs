@@ -3,6 +3,7 @@
 use futures_util::future::join_all;
 
 use super::PreviewStore;
+use super::excerpt::is_excerpt;
 use super::fingerprint;
 use crate::meta::RowKey;
 use crate::meta::Stored;
@@ -90,11 +91,13 @@ impl PreviewStore<'_> {
             (page.get(PAGE - 1).map(|(row, _)| row.clone()), [0; PAGE], Vec::new());
         self.store.entropy.fill(&mut lots);
         for (((row, preview), version), lot) in page.into_iter().zip(versions).zip(lots) {
-            let expected = &preview.record.fingerprint;
-            if !expected.is_empty() && version.is_none_or(|version| fingerprint(&version.record) != *expected)
+            let is_excerpt = is_excerpt(&preview.record);
+            if !is_excerpt && version.is_none_or(|version| fingerprint(&version.record) != preview.record.fingerprint)
                 || preview.record.expires.is_some_and(|expires| expires <= now)
                 || is_crowded && lot < 32
-                || is_thorough && !self.rewrite(&row, &preview.record).await?
+                // As with versions, an unreachable database must not keep the previews of the others.
+                || is_excerpt && !Box::pin(self.prune_excerpt(&row, preview)).await.unwrap_or(false)
+                || is_thorough && !self.rewrite(&row).await?
             {
                 due.push(row);
             }
@@ -106,14 +109,26 @@ impl PreviewStore<'_> {
     }
 
     /// Returns `false` if the preview is damaged or empty, or if there is no room for it.
-    async fn rewrite(self, row: &RowKey, preview: &StoredPreview) -> Result<bool, Error> {
-        let content = self.content(preview).await.ok().flatten().unwrap_or_default();
+    async fn rewrite(self, row: &RowKey) -> Result<bool, Error> {
+        let Some(Stored { record: preview, .. }) = &self.store.metadata.get::<StoredPreview>(row).await?
+        else {
+            return Ok(false);
+        };
+        let content = self.content_or_warning(preview).await;
         // PostgreSQL reuses the space of deleted rows.
         if content.is_empty() || self.store.is_distributed() {
             return Ok(!content.is_empty());
         }
-        Ok(self.store.parts.has_room_for_rows()
+        Ok(self.store.parts.has_room_for_caches()
             && self.replace(std::slice::from_ref(row), Some((row, preview, &content))).await?)
+    }
+
+    /// Returns the stored bytes of a preview, or none if they cannot be read.
+    pub(super) async fn content_or_warning(self, preview: &StoredPreview) -> Vec<u8> {
+        let warn = |error: &Error| {
+            tracing::warn!(%error, file = %preview.source.describe(), "a stored preview cannot be read, and is deleted");
+        };
+        self.content(preview).await.inspect_err(warn).ok().flatten().unwrap_or_default()
     }
 
     async fn forget_deleted(self) -> Result<(), Error> {

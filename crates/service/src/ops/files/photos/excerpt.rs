@@ -3,45 +3,34 @@
 //! An excerpt only says where to look. Each use reads the rows of its files and decides on them, so an outdated one lacks new photos,
 //! but shows none that is deleted or forbidden.
 
-use serde::Deserialize;
-use serde::Serialize;
-
 use super::library::MediaFile;
 use super::library::PhotoLibrary;
+use super::timeline::TimelineSource;
 use super::timeline::first_page_files;
 use crate::ops::Error;
 use crate::ops::files::FileLayer;
 use crate::ops::files::OpenBucket;
 use crate::ops::files::thumbnail::LARGE_TIME;
 use crate::store::previews::PreviewName;
+use crate::store::previews::excerpt::StoredExcerpt;
 use crate::thumbnail::capture::Capture;
 
-/// Objects from which a place gets an excerpt. Listing fewer is as fast as reading one.
-const ROWS_MIN: usize = 1000;
-
-#[derive(Serialize, Deserialize)]
-struct StoredExcerpt {
-    /// The state of the folder. `None` if capture dates were missing.
-    state: Option<String>,
-    /// The reader's offset from UTC, on which the order depends.
-    zone: i64,
-    rows: usize,
-    is_complete: bool,
-    /// Key, id of the content, and capture.
-    files: Vec<(Box<str>, u64, Option<Capture>)>,
-}
+/// Objects from which a place gets an excerpt. Listing fewer is as fast as reading one. The places of the simulator are small.
+const ROWS_MIN: usize = if cfg!(feature = "testing") { 2 } else { 1000 };
 
 impl FileLayer<'_> {
-    /// Returns the excerpt of a place as a library, and whether it is outdated.
+    /// Returns the excerpt of a place.
     pub(super) async fn excerpt(
         &self,
         bucket: &OpenBucket,
         top: &str,
         zone: i64,
         accepts_outdated: bool,
-    ) -> Result<Option<(PhotoLibrary, bool)>, Error> {
+    ) -> Result<Option<TimelineSource>, Error> {
         let stored = self.service.stored_preview(PreviewName::of_folder(bucket.id(), top)).await;
-        let Some(stored) = stored.and_then(|json| serde_json::from_slice::<StoredExcerpt>(&json).ok()) else {
+        let Some(stored) =
+            stored.and_then(|json| serde_json::from_slice::<StoredExcerpt<Option<Capture>>>(&json).ok())
+        else {
             return Ok(None);
         };
         let state = self.store().folders().folder_state(&bucket.row.record, top).await?;
@@ -63,7 +52,8 @@ impl FileLayer<'_> {
                 _ => return Ok(None),
             }
         }
-        Ok(Some((PhotoLibrary::new(top, files, stored.rows, stored.is_complete), is_outdated)))
+        let library = PhotoLibrary::new(top, files, stored.rows, stored.is_complete).into();
+        Ok(Some(TimelineSource { library, is_outdated, is_authorized: true }))
     }
 
     /// Stores the excerpt of a library, if it is large or has one.

@@ -70,6 +70,14 @@ pub struct TimelinePage {
     complete: bool,
 }
 
+/// The files of one place from which a request selects its page.
+pub(super) struct TimelineSource {
+    pub(super) library: Arc<PhotoLibrary>,
+    pub(super) is_outdated: bool,
+    /// `true` if this request has already found that its caller may see all these files.
+    pub(super) is_authorized: bool,
+}
+
 fn local_time(file: &MediaFile, zone: i64) -> i64 {
     match file.capture.get().and_then(|capture| Some((capture.time?, capture.is_local))) {
         Some((time, true)) => time,
@@ -120,13 +128,13 @@ impl FileLayer<'_> {
         let (mut page, mut rows) = (TimelinePage { complete, ..TimelinePage::default() }, 0);
         for (bucket, top) in places {
             if rows < ROWS_MAX
-                && let Some((library, is_outdated)) =
-                    self.if_available(Box::pin(self.library_for(query, &bucket, &top)).await)?
+                && let Some(source) =
+                    self.if_available(Box::pin(self.timeline_source(query, &bucket, &top)).await)?
             {
-                self.add_to_timeline(&mut page, query, &bucket, &library).await?;
-                page.pending |= is_outdated;
-                page.complete &= library.is_complete;
-                rows += library.rows;
+                self.add_to_timeline(&mut page, query, &bucket, &source).await?;
+                page.pending |= source.is_outdated;
+                page.complete &= source.library.is_complete;
+                rows += source.library.rows;
             } else {
                 page.complete = false;
             }
@@ -138,25 +146,24 @@ impl FileLayer<'_> {
         Ok(page)
     }
 
-    /// Returns the library of a place, or an excerpt that is enough for the query. Also returns whether that is outdated.
-    async fn library_for(
+    /// Returns the library of a place, or an excerpt that is enough for the query.
+    async fn timeline_source(
         &self,
         query: &TimelineQuery,
         bucket: &OpenBucket,
         top: &str,
-    ) -> Result<(Arc<PhotoLibrary>, bool), Error> {
+    ) -> Result<TimelineSource, Error> {
         let is_first = query.after.is_none() && query.within.is_none();
         if is_first
-            && let Some((excerpt, is_outdated)) =
-                self.excerpt(bucket, top, query.zone, query.accepts_outdated).await?
+            && let Some(excerpt) = self.excerpt(bucket, top, query.zone, query.accepts_outdated).await?
         {
-            return Ok((Arc::new(excerpt), is_outdated));
+            return Ok(excerpt);
         }
         let library = self.dated_library(bucket, top).await?;
         if is_first {
             self.store_excerpt(bucket, &library, query.zone).await;
         }
-        Ok((library, false))
+        Ok(TimelineSource { library, is_outdated: false, is_authorized: false })
     }
 
     /// Keeps one item more than a page has, which shows that another page follows.
@@ -165,8 +172,9 @@ impl FileLayer<'_> {
         page: &mut TimelinePage,
         query: &TimelineQuery,
         bucket: &OpenBucket,
-        library: &PhotoLibrary,
+        source: &TimelineSource,
     ) -> Result<(), Error> {
+        let library = &source.library;
         let sorted = newest_first(library, query.zone);
         let start = query.after.as_ref().map_or(0, |(after, name, key)| {
             let after = (*after, name.as_str(), key.as_str());
@@ -177,7 +185,7 @@ impl FileLayer<'_> {
             // Outside the page, one decision for each month is enough.
             let is_on_page = index >= start && added <= PAGE;
             if (is_on_page || time < month)
-                && let Some(item) = self.timeline_item(bucket, library, file, time).await?
+                && let Some(item) = self.timeline_item(bucket, source, file, time).await?
             {
                 month = start_of_month(time);
                 page.months.insert(month);
@@ -196,12 +204,15 @@ impl FileLayer<'_> {
     async fn timeline_item(
         &self,
         bucket: &OpenBucket,
-        library: &PhotoLibrary,
+        source: &TimelineSource,
         file: &MediaFile,
         taken: i64,
     ) -> Result<Option<TimelineItem>, Error> {
+        let library = &source.library;
         let other = self.first_readable(bucket, &library.top, other_half(library, file)).await?;
-        if file.is_film && other.is_some() || !self.may_know(bucket, &library.top, &file.key).await? {
+        if file.is_film && other.is_some()
+            || !source.is_authorized && !self.may_know(bucket, &library.top, &file.key).await?
+        {
             return Ok(None);
         }
         let entry = |file: &MediaFile| {
