@@ -234,6 +234,27 @@ def killed(_: None) -> None:
         true(site.ask("often"), "the thumbnail after a restart")
 
 
+@check("a document does not wait for pictures, and no thumbnail is made for a request that was cancelled in the queue")
+def queue(_: None) -> None:
+    with gallery() as site, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        site.office("--version")
+        site.shell("echo 'int pause(void); int main(void) { pause(); }' | cc -o ffmpeg -x c -")
+        site.server.kill()
+        # With one processor, the server makes one thumbnail at a time.
+        pool.submit(lambda: (os.sched_setaffinity(0, {min(os.sched_getaffinity(0))}), site.server.start())).result()
+        for key, sample in (("endless", "grey.mp4"), ("cancelled", "grey.mp4"), ("picture", "grey.heic"), ("document", "sample.odt")):
+            site.put(key, (SAMPLES / sample).read_bytes())
+        patient, impatient = (Client(site.console_port, holdall.ACCESS_KEY, holdall.SECRET_KEY, timeout=limit) for limit in (150, 2))
+        endless = pool.submit(patient.request, "GET", "/-/thumbnail", {"bucket": "photos", "key": "endless", "size": "small"})
+        child = site.child("ffmpeg")
+        true(site.ask("document", "document") and not endless.done(), "the document comes before the film")
+        with contextlib.suppress(OSError):
+            impatient.request("GET", "/-/thumbnail", {"bucket": "photos", "key": "cancelled", "size": "small"})
+        impatient.connection.close()
+        os.kill(child, signal.SIGTERM)
+        true(site.ask("picture"), "the picture behind the cancelled film")
+
+
 @check("a long film has a still, wherever its index is, and a picture of that size has none")
 def long_films(_: None) -> None:
     with gallery() as site:

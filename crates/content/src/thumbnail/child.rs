@@ -1,7 +1,6 @@
 //! The server's side of the child processes that make a thumbnail.
 
 use std::io;
-use std::sync::LazyLock;
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -87,12 +86,9 @@ pub(super) fn is_enabled() -> bool {
     MACHINE_BYTES.get().is_some()
 }
 
-/// Returns how many thumbnails can be made at the same time. On a small machine, one photo or film needs the whole quarter.
-/// A processor stays free for requests, which would otherwise wait for the time slice of a child.
+/// Returns how many previews fit into memory at the same time. On a small machine, one photo or film needs the whole quarter.
 pub fn at_once() -> u32 {
-    static PROCESSORS: LazyLock<usize> =
-        LazyLock::new(|| std::thread::available_parallelism().map_or(1, usize::from));
-    if *PROCESSORS <= 2 || MACHINE_BYTES.get().is_some_and(|&bytes| bytes < 3 << 30) { 1 } else { 2 }
+    if MACHINE_BYTES.get().is_some_and(|&bytes| bytes < 3 << 30) { 1 } else { 2 }
 }
 
 /// Makes the thumbnail of a file. `reopen` returns the file from an offset on.

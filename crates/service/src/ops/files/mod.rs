@@ -23,6 +23,7 @@ pub(crate) mod shares;
 mod task_sender;
 mod teams;
 pub mod thumbnail;
+mod thumbnail_queue;
 pub mod trash;
 
 use std::borrow::Cow;

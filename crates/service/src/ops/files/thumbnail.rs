@@ -18,6 +18,7 @@ use super::check_requester_pays;
 use super::invalid;
 use super::object_key;
 use super::photos::library::PhotoLibraries;
+use super::thumbnail_queue::ThumbnailQueue;
 use crate::base::VersionId;
 use crate::ops::Error;
 use crate::ops::OperationRequest;
@@ -30,8 +31,6 @@ use crate::policy::RequestValues;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::s3::operation::Operation;
-use crate::store::budget::Budget;
-use crate::store::budget::BudgetLimits;
 use crate::store::previews::PREVIEW_BYTES_MAX;
 use crate::store::previews::PreviewName;
 use crate::store::previews::PreviewSubject;
@@ -68,7 +67,7 @@ const KILLS_MAX: u8 = 3;
 pub(in crate::ops) struct Thumbnails {
     /// Thumbnails by their ids. An empty one stands for a failure that is not stored.
     cache: Cache<String, Bytes, ThumbnailWeight>,
-    children: Budget,
+    queue: ThumbnailQueue,
     /// Bucket and key of a file, by a caller and the number that sync clients know it by.
     pub(super) numbered: Cache<(String, u64), (String, String)>,
     pub(super) libraries: PhotoLibraries,
@@ -94,13 +93,7 @@ impl Thumbnails {
             libraries: PhotoLibraries::new(),
             kills: Cache::new(1000),
             last_warning: Mutex::new(None),
-            children: Budget::new(BudgetLimits {
-                total: child::at_once(),
-                share: child::at_once(),
-                requests: 64,
-                wait: Duration::from_secs(30),
-                refusal: "Too many thumbnails are being made. Try again.",
-            }),
+            queue: ThumbnailQueue::new(),
         }
     }
 
@@ -161,7 +154,7 @@ impl Service {
             Some(content) => content,
             None => {
                 // A waiting request holds no file open.
-                let _turn = self.thumbnails.children.reserve(&context.budget_holder(), 1).await?;
+                let _turn = self.thumbnails.queue.turn(&context.budget_holder(), request.size).await?;
                 Box::pin(self.make_thumbnail(&file, &subject, request.size)).await?
             }
         };
@@ -240,8 +233,9 @@ impl Service {
         let stored = timer::timeout(COMMIT_WAIT, self.store.previews().put(name, content, lifetime)).await;
         match &stored {
             Ok(Ok(false)) if content.len() <= PREVIEW_BYTES_MAX => {
-                self.thumbnails
-                    .report_unstored(&"the previews have reached their size limit, or the disk is full");
+                self.thumbnails.report_unstored(
+                    &"the previews have reached their size limit, or the disk is nearly full",
+                );
             }
             Ok(Ok(_)) => {}
             Ok(Err(error)) => self.thumbnails.report_unstored(error),
