@@ -114,6 +114,16 @@ def homes(company: Company) -> None:
     equal(works(), (False, False), "the share and the link of a person who has left")
 
 
+@check("a password that must be changed does not sign in")
+def reset_password(company: Company) -> None:
+    person, _ = company.member("rosa")
+    name, *values = ("pwdReset", "TRUE", "FALSE") if isinstance(company.directory, Slapd) else ("pwdLastSet", "0", "-1")
+    company.directory.change(person, "changetype: modify", f"replace: {name}", f"{name}: {values[0]}")
+    true("AccessDenied" in refusal(sign_in, company.site, "rosa"), "the password of the administrator")
+    company.directory.change(person, "changetype: modify", f"replace: {name}", f"{name}: {values[1]}")
+    equal(company.site.writable(sign_in(company.site, "rosa"), "rosa"), ["rosa"])
+
+
 @check("wrong names and passwords get one answer, and guesses are limited")
 def wrong_passwords(company: Company) -> None:
     site = company.site

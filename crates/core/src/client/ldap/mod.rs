@@ -45,6 +45,9 @@ const STATE_ATTRIBUTES: [&str; 7] = [
 /// Attributes with the time of the last change of the password: in Active Directory, OpenLDAP, FreeIPA and 389 Directory Server.
 const PASSWORD_ATTRIBUTES: [&str; 4] = ["pwdLastSet", "pwdChangedTime", "krbLastPwdChange", "pwdUpdateTime"];
 
+/// Attribute of password policies. With `TRUE`, an administrator has set the password, and it only allows its own change.
+const PASSWORD_RESET: &str = "pwdReset";
+
 /// Attribute with the name for people (RFC 2798).
 const DISPLAY_NAME: &str = "displayName";
 
@@ -117,6 +120,7 @@ pub struct DirectoryPerson {
     /// All login names of the entry.
     logins: Vec<String>,
     pub is_disabled: bool,
+    must_change_password: bool,
     /// Text that changes with the password. It is empty if the directory has no such attribute.
     pub password_version: String,
     /// Security identifier of the primary group in Active Directory.
@@ -297,7 +301,9 @@ impl DirectorySession<'_> {
     ) -> Result<bool, LdapError> {
         // Some directories end a password at its first NUL.
         let is_usable = !password.expose().is_empty() && !password.expose().contains('\0');
-        let Some(person) = person.filter(|person| is_usable && !person.is_disabled) else {
+        let Some(person) =
+            person.filter(|person| is_usable && !person.is_disabled && !person.must_change_password)
+        else {
             return self.bind_for_searches().await.map(|()| false);
         };
         match self.connection.bind(&person.raw_dn, password.expose()).await {
@@ -320,7 +326,7 @@ fn attributes(logins: &[LoginAttribute]) -> Vec<&str> {
         .chain(ID_ATTRIBUTES)
         .chain(STATE_ATTRIBUTES)
         .chain(PASSWORD_ATTRIBUTES)
-        .chain([SID, PRIMARY_GROUP, DISPLAY_NAME])
+        .chain([SID, PRIMARY_GROUP, DISPLAY_NAME, PASSWORD_RESET])
         .collect()
 }
 
@@ -351,6 +357,9 @@ fn person(entry: &LdapEntry, logins: Vec<String>, now: Timestamp) -> Result<Dire
         login,
         logins,
         is_disabled: is_disabled(entry, now),
+        must_change_password: entry
+            .text(PASSWORD_RESET)
+            .is_some_and(|text| text.eq_ignore_ascii_case("true")),
         primary_group: primary_group(entry),
         password_version: PASSWORD_ATTRIBUTES
             .iter()
