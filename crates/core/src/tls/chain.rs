@@ -20,18 +20,28 @@ use x509_cert::der::Reader as _;
 use x509_cert::der::asn1::AnyRef;
 use x509_cert::der::asn1::BitStringRef;
 use x509_cert::der::oid::AssociatedOid;
+use x509_cert::der::oid::ObjectIdentifier;
 use x509_cert::der::oid::db::rfc4519::CN;
 use x509_cert::der::oid::db::rfc5280::ID_KP_SERVER_AUTH;
+use x509_cert::ext::Extension;
 use x509_cert::ext::pkix::BasicConstraints;
 use x509_cert::ext::pkix::CertificatePolicies;
 use x509_cert::ext::pkix::ExtendedKeyUsage;
+use x509_cert::ext::pkix::InhibitAnyPolicy;
 use x509_cert::ext::pkix::KeyUsage;
 use x509_cert::ext::pkix::NameConstraints;
+use x509_cert::ext::pkix::PolicyConstraints;
 use x509_cert::ext::pkix::SubjectAltName;
 use x509_cert::ext::pkix::name::GeneralName;
 
 /// Maximum number of certificates in a chain, and of those that a server sends. Real chains have up to five.
 const LINKS_MAX: usize = 10;
+
+/// The extension `nsCertType`, which preceded `extendedKeyUsage`, and its bit for TLS servers.
+const NETSCAPE_TYPE: (ObjectIdentifier, usize) = (ObjectIdentifier::new_unwrap("2.16.840.1.113730.1.1"), 1);
+
+/// Extensions that restrict certificate policies. libpq demands no policy, and ignores them.
+const POLICY_LIMITS: [ObjectIdentifier; 2] = [PolicyConstraints::OID, InhibitAnyPolicy::OID];
 
 /// Reason why the certificate of a database is not trusted. A text is the subject of a certificate.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -51,11 +61,16 @@ pub(super) enum ChainError {
     Dates(String),
     #[error("{0} may not issue this certificate; a CA needs basicConstraints=CA:TRUE")]
     Authority(String),
-    #[error("{0} is not meant for a TLS server; issue it with extendedKeyUsage=serverAuth")]
+    #[error(
+        "{0} is not meant for a TLS server; issue it with extendedKeyUsage=serverAuth and without nsCertType"
+    )]
     Purpose(String),
     #[error("{0} has a critical extension that is not supported; issue it without")]
     Extension(String),
-    #[error("its CA has name constraints; issue it with subjectAltName and basicConstraints=CA:FALSE")]
+    #[error(
+        "its CA has name constraints; issue it with subjectAltName and basicConstraints=CA:FALSE, from a CA without \
+         critical policy constraints"
+    )]
     Constraints,
     #[error("{0}")]
     Web(rustls::Error),
@@ -115,6 +130,18 @@ impl<'a> ChainLink<'a> {
         self.has_made(signature.raw_bytes(), message, named)
     }
 
+    fn extensions(&self) -> impl Iterator<Item = &Extension> {
+        self.fields.extensions.iter().flatten()
+    }
+
+    fn is_for_netscape_servers(&self) -> bool {
+        let (id, server) = NETSCAPE_TYPE;
+        self.extensions().filter(|extension| extension.extn_id == id).all(|extension| {
+            BitStringRef::from_der(extension.extn_value.as_bytes())
+                .is_ok_and(|types| types.bits().nth(server) == Some(true))
+        })
+    }
+
     fn is_current(&self, now: UnixTime) -> bool {
         let validity = self.fields.validity;
         let [from, until] =
@@ -132,7 +159,8 @@ impl<'a> ChainLink<'a> {
             NameConstraints::OID,
             SubjectAltName::OID,
         ];
-        let mut extensions = self.fields.extensions.iter().flatten();
+        let mut extensions =
+            self.extensions().filter(|extension| !POLICY_LIMITS.contains(&extension.extn_id));
         let usage = self.extension::<KeyUsage>()?;
         let is_authority = match self.extension::<BasicConstraints>()? {
             Some(basic) => {
@@ -148,7 +176,7 @@ impl<'a> ChainLink<'a> {
             Err(ChainError::Extension(self.subject()))
         } else if below > 0 && !(is_authority && usage.is_none_or(|usage| usage.key_cert_sign())) {
             Err(ChainError::Authority(self.subject()))
-        } else if below == 0 && !usage.is_none_or(is_for_tls)
+        } else if below == 0 && !(usage.is_none_or(is_for_tls) && self.is_for_netscape_servers())
             || self
                 .extension::<ExtendedKeyUsage>()?
                 .is_some_and(|usage| !usage.0.contains(&ID_KP_SERVER_AUTH))
@@ -196,8 +224,11 @@ pub(super) fn find<'a>(
 fn check_for_the_web(chain: &[ChainLink<'_>], now: UnixTime) -> Result<(), ChainError> {
     let [own, between @ .., root] = chain else { return Ok(()) };
     let is_authority = own.extension::<BasicConstraints>()?.is_some_and(|basic| basic.ca);
+    let mut critical = between.iter().flat_map(ChainLink::extensions).filter(|extension| extension.critical);
+    let limits_policies = critical.any(|extension| POLICY_LIMITS.contains(&extension.extn_id));
     let der = CertificateDer::from(own.der);
-    let Some(parsed) = ParsedCertificate::try_from(&der).ok().filter(|_| !is_authority) else {
+    let Some(parsed) = ParsedCertificate::try_from(&der).ok().filter(|_| !is_authority && !limits_policies)
+    else {
         return if has_constraints(chain) { Err(ChainError::Constraints) } else { Ok(()) };
     };
     let mut roots = RootCertStore::empty();
@@ -209,7 +240,7 @@ fn check_for_the_web(chain: &[ChainLink<'_>], now: UnixTime) -> Result<(), Chain
 }
 
 fn has_constraints(chain: &[ChainLink<'_>]) -> bool {
-    let mut extensions = chain.iter().skip(1).flat_map(|link| link.fields.extensions.iter().flatten());
+    let mut extensions = chain.iter().skip(1).flat_map(ChainLink::extensions);
     extensions.any(|extension| extension.extn_id == NameConstraints::OID)
 }
 
