@@ -237,7 +237,8 @@ fn invalidation_table() -> String {
 }
 
 /// Returns the SQL that sets what this role does not have yet in this database. A setting of a connection would be
-/// lost behind pgbouncer.
+/// lost behind pgbouncer. The present session gets them too, because pgbouncer keeps it. `synchronous_commit` is the exception:
+/// its value here must show whether other pooled sessions are unsafe.
 fn settings() -> String {
     format!(
         "BEGIN; SELECT pg_advisory_xact_lock({CREATING}); \
@@ -246,6 +247,7 @@ fn settings() -> String {
          WHERE setdatabase = (SELECT oid FROM pg_database WHERE datname = current_database()) \
          AND setrole = (SELECT oid FROM pg_roles WHERE rolname = current_user) AND starts_with(c, s[1] || '=')) \
          THEN EXECUTE format('ALTER ROLE CURRENT_USER IN DATABASE %I SET %I TO %L', current_database(), s[1], s[2]); \
+         PERFORM set_config(s[1], s[2], false) WHERE s[1] <> '{SYNCHRONOUS}'; \
          END IF; END LOOP; END $$; COMMIT",
         SETTINGS.map(|(name, value)| format!("['{name}', '{value}']")).join(", ")
     )
