@@ -8,7 +8,8 @@
 - arrival: the latency of another person's GET, and the memory, while a phone uploads N photos and the server reads their dates.
 - gallery: the same, and the phone also waits for the thumbnail of each photo.
 
-The phone stands for another machine, so it runs only on idle processors.
+The phone stands for another machine, so it runs only on idle processors. It pauses regularly for the GETs of the idle server,
+so that a slow period of the machine affects both latencies.
 Without `--photo`, the photo is noise of 12 megapixels. `arrival` needs disk space for N copies of it.
 """
 
@@ -38,7 +39,8 @@ import server as holdall
 from s3 import Client
 
 TINY = (ROOT / "tests/fuzz/seeds/capture/photo.jpg").read_bytes()
-SCREEN, WRITERS, PHONE_CONNECTIONS, IDLE_GETS = 40, 16, 2, 2000
+SCREEN, WRITERS, PHONE_CONNECTIONS, RESTARTS = 40, 16, 2, 8
+BUSY_GETS, IDLE_GETS = 1000, 200
 
 
 class Person:
@@ -173,42 +175,64 @@ def timeline(site: Site, photo: pathlib.Path, count: int) -> dict[str, Any]:
                "screen_bytes": screen(), "screen_cpu_ms": site.cpu_ms(10, screen),
                "screen_after_change_cpu_ms": site.cpu_ms(10, lambda number: screen(ann.file("PUT", f"{number}.txt"))),
                "update_after_change_cpu_ms": site.cpu_ms(1, update), "peak_mib": site.memory_mib()}
-    site.restart(ann)
-    return results | {"screen_after_restart_cpu_ms": site.cpu_ms(1, screen)}
+    after_restarts = []
+    for _ in range(RESTARTS):
+        site.restart(ann)
+        after_restarts.append(site.cpu_ms(1, screen))
+    return results | {"screen_after_restart_cpu_ms": statistics.mean(after_restarts), "each_restart_cpu_ms": after_restarts}
 
 
 def arrival(site: Site, photo: pathlib.Path, count: int, has_gallery: bool = False) -> dict[str, Any]:
     ann, bob, real, memory = site.person("ann"), site.person("bob"), photo.read_bytes(), []
     bob.file("PUT", "small", os.urandom(4096))
+    may_upload, connections = multiprocessing.Event(), multiprocessing.Semaphore(PHONE_CONNECTIONS)
 
     def upload(person: Person, number: int) -> None:
         os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+        may_upload.wait()
+        with connections:
+            send_photo(person, number)
+
+    def send_photo(person: Person, number: int) -> None:
         person.file("PUT", key_of(number), dated(real, number))
         if has_gallery:
             person.thumbnail(key_of(number))
         if number % 100 == 0:
             person.read_dates()
 
-    def p99_ms(goes_on: Callable[[int], bool]) -> float:
+    def gets(most: int) -> list[float]:
         times: list[float] = []
-        while goes_on(len(times)):
+        while len(times) < most and phone.is_alive():
             start = time.perf_counter()
             bob.file("GET", "small")
             times.append(time.perf_counter() - start)
             if len(times) % 10 == 1:
                 memory.append(site.memory_mib())
             time.sleep(0.01)
-        return round(1000 * statistics.quantiles(times, n=100, method="inclusive")[-1], 2)
+        return times
 
-    idle, start = p99_ms(lambda done: done < IDLE_GETS), time.monotonic()
     # In a thread, the phone would compete with the measurement for the lock of the interpreter.
     phone = multiprocessing.get_context("fork").Process(target=ann.in_parallel, args=(PHONE_CONNECTIONS, count, upload), daemon=True)
     phone.start()
-    busy = p99_ms(lambda _: phone.is_alive())
+    idle, busy, start = [], [], time.monotonic()
+    while phone.is_alive():
+        with contextlib.ExitStack() as pause:
+            for _ in range(PHONE_CONNECTIONS):
+                pause.enter_context(connections)
+            idle += gets(IDLE_GETS)
+        may_upload.set()
+        busy += gets(BUSY_GETS)
+        may_upload.clear()
     if phone.exitcode:
         raise SystemExit("an upload has failed")
-    return {"idle_p99_ms": idle, "busy_p99_ms": busy, "busy_to_idle": round(busy / idle, 2), "peak_mib": max(memory),
-            "seconds": round(time.monotonic() - start)}
+    return compared(idle, busy) | {"peak_mib": max(memory), "seconds": round(time.monotonic() - start)}
+
+
+def compared(idle: list[float], busy: list[float]) -> dict[str, float]:
+    """Returns percentiles of two lists of seconds, and the ratio of their p99."""
+    results = {f"{name}_p{rank}_ms": round(1000 * statistics.quantiles(times, n=100, method="inclusive")[rank - 1], 2)
+               for rank in (50, 90, 99) for name, times in (("idle", idle), ("busy", busy))}
+    return results | {"busy_to_idle": round(results["busy_p99_ms"] / results["idle_p99_ms"], 2), "idle_gets": len(idle), "busy_gets": len(busy)}
 
 
 def gallery(site: Site, photo: pathlib.Path, count: int) -> dict[str, Any]:
