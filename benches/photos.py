@@ -183,7 +183,8 @@ def timeline(site: Site, photo: pathlib.Path, count: int) -> dict[str, Any]:
 
 
 def arrival(site: Site, photo: pathlib.Path, count: int, has_gallery: bool = False) -> dict[str, Any]:
-    ann, bob, real, memory = site.person("ann"), site.person("bob"), photo.read_bytes(), []
+    ann, bob, real = site.person("ann"), site.person("bob"), photo.read_bytes()
+    memory: list[int] = []
     bob.file("PUT", "small", os.urandom(4096))
     may_upload, connections = multiprocessing.Event(), multiprocessing.Semaphore(PHONE_CONNECTIONS)
 

@@ -241,7 +241,8 @@ def queue(_: None) -> None:
         site.shell("echo 'int pause(void); int main(void) { pause(); }' | cc -o ffmpeg -x c -")
         site.server.kill()
         # With one processor, the server makes one thumbnail at a time.
-        pool.submit(lambda: (os.sched_setaffinity(0, {min(os.sched_getaffinity(0))}), site.server.start())).result()
+        site.server.wrapper = ["taskset", "-c", str(min(os.sched_getaffinity(0)))]
+        site.server.start()
         for key, sample in (("endless", "grey.mp4"), ("cancelled", "grey.mp4"), ("picture", "grey.heic"), ("document", "sample.odt")):
             site.put(key, (SAMPLES / sample).read_bytes())
         patient, impatient = (Client(site.console_port, holdall.ACCESS_KEY, holdall.SECRET_KEY, timeout=limit) for limit in (150, 2))
