@@ -27,6 +27,7 @@ from checks import true
 
 import server as holdall
 from s3 import Client
+from s3 import Interrupted
 
 HERE = pathlib.Path(__file__).resolve().parent
 SAMPLES = HERE.parents[1] / "crates/content/src/thumbnail/samples"
@@ -238,7 +239,7 @@ def killed(_: None) -> None:
 def queue(_: None) -> None:
     with gallery() as site, concurrent.futures.ThreadPoolExecutor(1) as pool:
         site.office("--version")
-        site.shell("echo 'int pause(void); int main(void) { pause(); }' | cc -o ffmpeg -x c -")
+        site.shell("echo 'unsigned sleep(unsigned); int main(void) { sleep(600); }' | cc -o ffmpeg -x c -")
         site.server.kill()
         # With one processor, the server makes one thumbnail at a time.
         site.server.wrapper = ["taskset", "-c", str(min(os.sched_getaffinity(0)))]
@@ -249,7 +250,7 @@ def queue(_: None) -> None:
         endless = pool.submit(patient.request, "GET", "/-/thumbnail", {"bucket": "photos", "key": "endless", "size": "small"})
         child = site.child("ffmpeg")
         true(site.ask("document", "document") and not endless.done(), "the document comes before the film")
-        with contextlib.suppress(OSError):
+        with contextlib.suppress(Interrupted):
             impatient.request("GET", "/-/thumbnail", {"bucket": "photos", "key": "cancelled", "size": "small"})
         impatient.connection.close()
         os.kill(child, signal.SIGTERM)
