@@ -25,6 +25,7 @@ import time
 import traceback
 import unittest
 import uuid
+from collections.abc import Callable
 from urllib import error as urllib_error
 from urllib import request as urllib_request
 from urllib.parse import urlsplit
@@ -107,6 +108,14 @@ def true(condition, what):
     """Fails with a description if the condition is false."""
     if not condition:
         raise AssertionError(what)
+
+
+def until(condition: Callable[[], object], what: str, patience: float = 120) -> None:
+    """Waits for a condition, and fails after `patience` seconds."""
+    end = time.monotonic() + patience
+    while not condition():
+        true(time.monotonic() < end, f"waited in vain: {what}")
+        time.sleep(0.1)
 
 
 def random_bytes(size, seed=0):

@@ -13,6 +13,7 @@ from checks import Skipped
 from checks import equal
 from checks import main
 from checks import true
+from checks import until
 from minio.credentials import LdapIdentityProvider
 from people import MC
 from people import Holdall
@@ -25,7 +26,6 @@ from people import policy
 from people import publish
 from people import refusal
 from people import start_minio
-from people import until
 from servers import BASE
 from servers import GROUPS
 from servers import PASSWORD

@@ -16,6 +16,7 @@ from typing import Any
 from checks import equal
 from checks import main
 from checks import true
+from checks import until
 from Crypto.Hash import SHA256
 from Crypto.Hash import SHA384
 from Crypto.Hash import SHA512
@@ -37,7 +38,6 @@ from people import policy
 from people import publish
 from people import refusal
 from people import start_minio
-from people import until
 
 PREFIX = "MINIO_IDENTITY_OPENID_"
 SECRET = "a secret with + and : and 32 characters"

@@ -6,7 +6,6 @@ import os
 import pathlib
 import shutil
 import tempfile
-import time
 import urllib.parse
 from collections.abc import Callable
 from typing import Any
@@ -59,15 +58,6 @@ def policy(*statements: dict[str, Any]) -> str:
 def allow(path: str, effect: str = "Allow", **more: Any) -> dict[str, Any]:
     """Returns a statement about uploads below a folder of the bucket."""
     return {"Effect": effect, "Action": ["s3:PutObject"], "Resource": [f"arn:aws:s3:::photos/{path}/*"], **more}
-
-
-def until(condition: Callable[[], object], what: str) -> None:
-    """Waits for a condition."""
-    end = time.monotonic() + 120
-    while not condition():
-        if time.monotonic() > end:
-            raise AssertionError(f"waited in vain: {what}")
-        time.sleep(0.2)
 
 
 def refusal(attempt: Callable[..., object], *arguments: Any, **more: Any) -> str:

@@ -12,8 +12,8 @@ import struct
 import subprocess
 import time
 
+from checks import until
 from people import new_folder
-from people import until
 from process import Process
 from process import environment_of
 from process import exit_with

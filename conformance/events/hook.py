@@ -4,7 +4,6 @@ import dataclasses
 import http.server
 import json
 import threading
-import time
 from collections.abc import Callable
 from typing import Any
 from typing import Self
@@ -75,12 +74,3 @@ class Hook:
     def keys(self) -> list[str]:
         """Returns the keys of all requests, in their order."""
         return [request.key for request in list(self.requests)]
-
-
-def until(condition: Callable[[], object], what: str, patience: float = 120) -> None:
-    """Waits for a condition."""
-    end = time.monotonic() + patience
-    while not condition():
-        if time.monotonic() > end:
-            raise AssertionError(f"this did not happen: {what}")
-        time.sleep(0.1)

@@ -22,11 +22,11 @@ from checks import equal
 from checks import http
 from checks import main
 from checks import true
+from checks import until
 from fleet import Fleet
 from hook import Hook
 from hook import Reply
 from hook import Request
-from hook import until
 
 import server as holdall
 from s3 import Client

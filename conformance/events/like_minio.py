@@ -38,10 +38,10 @@ from checks import equal
 from checks import http
 from checks import main
 from checks import true
+from checks import until
 from hook import Hook
 from hook import Reply
 from hook import Request
-from hook import until
 
 import server as holdall
 

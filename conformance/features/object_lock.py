@@ -65,13 +65,15 @@ def governance(s3):
 @feature("COMPLIANCE cannot be bypassed, and ends at its date", clients=("boto3", "aws-cli"), ObjectLockEnabledForBucket=True)
 def compliance(s3):
     version = s3.put("a")
-    until = soon(4)
+    until = soon(3600)
     s3.put_object_retention(Key="a", Retention=retention("COMPLIANCE", until))
     refused("AccessDenied", s3.delete_object, Key="a", VersionId=version, BypassGovernanceRetention=True)
     refused("AccessDenied", s3.put_object_retention, Key="a", BypassGovernanceRetention=True,
             Retention=retention("GOVERNANCE", until))
     s3.put("a", b"newer")
     equal(s3.get("a", VersionId=version), b"x", "an overwrite does not change the version")
+    version, until = s3.put("a"), soon(4)
+    s3.put_object_retention(Key="a", Retention=retention("COMPLIANCE", until))
     time.sleep(max(0, (until - soon(0)).total_seconds()) + 1)
     s3.delete_object(Key="a", VersionId=version)
     refused("NoSuchVersion", s3.get_object, Key="a", VersionId=version)

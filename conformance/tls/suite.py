@@ -10,7 +10,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "drills"))
@@ -25,6 +24,7 @@ from checks import equal
 from checks import main
 from checks import random_bytes
 from checks import true
+from checks import until
 from service import ServiceManager
 
 from server import ACCESS_KEY
@@ -69,6 +69,14 @@ class Https:
         """Replaces the certificate and the key of the server."""
         shutil.copy(files[0], self.certificate)
         shutil.copy(files[1], self.key)
+
+    def reload(self, files):
+        """Installs a certificate, and waits until the running server presents it."""
+        self.install(files)
+        self.server.process.send_signal(signal.SIGHUP)
+        with open(self.certificate) as file:
+            expected = file.read()
+        until(lambda: ssl.get_server_certificate(("127.0.0.1", self.server.port)) == expected, "the new certificate")
 
     def client(self, retries=1, **settings):
         config = botocore.config.Config(
@@ -139,45 +147,53 @@ def aws_cli(https):
     true(url.startswith(https.endpoint), url)
 
 
-def work(client, number, until, results):
-    """Writes and reads objects until the time is over. Appends the number of requests and the errors."""
-    requests, errors, body = 0, [], random_bytes(100_000)
-    while not until.is_set():
-        try:
-            key = f"{number}/{requests % 50}"
-            client.put_object(Bucket="photos", Key=key, Body=body)
-            if client.get_object(Bucket="photos", Key=key)["Body"].read() != body:
-                errors.append("other bytes")
-        except Exception as error:
-            errors.append(repr(error))
-        requests += 2
-    results.append((requests, errors))
+class Load:
+    """Clients that write and read objects while the context lasts."""
+
+    def __init__(self, clients):
+        self.ended, self.errors, self.requests = threading.Event(), [], [0] * len(clients)
+        self.workers = [threading.Thread(target=self._work, args=client) for client in enumerate(clients)]
+
+    def __enter__(self):
+        for worker in self.workers:
+            worker.start()
+        return self
+
+    def __exit__(self, *_):
+        self.ended.set()
+        for worker in self.workers:
+            worker.join()
+
+    def await_progress(self):
+        """Waits until each client has begun and completed a write and a read."""
+        goals = [count + 4 for count in self.requests]
+        until(lambda: all(count >= goal for count, goal in zip(self.requests, goals, strict=True)), "requests of all clients")
+
+    def _work(self, number, client):
+        body = random_bytes(100_000)
+        while not self.ended.is_set():
+            try:
+                key = f"{number}/{self.requests[number] % 50}"
+                client.put_object(Bucket="photos", Key=key, Body=body)
+                if client.get_object(Bucket="photos", Key=key)["Body"].read() != body:
+                    self.errors.append("other bytes")
+            except Exception as error:
+                self.errors.append(repr(error))
+            self.requests[number] += 2
 
 
 @check("certificates change and the server restarts under load, and no request needs more than one retry")
 def restarts(https):
-    rounds, until, results = int(os.environ.get("TLS_RESTARTS", "2")), threading.Event(), []
-    certificates = [https.new_certificate() for _ in range(rounds)]
-    clients = [https.client(verify=https.trusted) for _ in range(8)]
-    workers = [
-        threading.Thread(target=work, args=(client, number, until, results)) for number, client in enumerate(clients)
-    ]
-    for worker in workers:
-        worker.start()
-    for certificate in certificates:
-        time.sleep(1)
-        https.install(certificate)
-        https.server.process.send_signal(signal.SIGHUP)
-        time.sleep(1)
-        equal(https.manager.restart(), 0)
-    time.sleep(1)
-    until.set()
-    for worker in workers:
-        worker.join()
-    requests = sum(count for count, _ in results)
-    equal([error for _, errors in results for error in errors], [])
-    true(all(count > 2 * rounds for count, _ in results), f"{results} requests")
-    print(f"        {requests} requests during {rounds} restarts")
+    certificates = [https.new_certificate() for _ in range(int(os.environ.get("TLS_RESTARTS", "2")))]
+    with Load([https.client(verify=https.trusted) for _ in range(8)]) as load:
+        for certificate in certificates:
+            load.await_progress()
+            https.reload(certificate)
+            load.await_progress()
+            equal(https.manager.restart(), 0)
+        load.await_progress()
+    equal(load.errors, [])
+    print(f"        {sum(load.requests)} requests during {len(certificates)} restarts")
 
 
 main("tls", Https())
