@@ -52,6 +52,7 @@ mod transaction;
 pub mod transfer;
 mod upkeep;
 mod uploads;
+mod vacancy;
 mod verify;
 mod versions;
 mod view;

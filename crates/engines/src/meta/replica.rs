@@ -157,6 +157,8 @@ pub(super) struct ReplicaWorker {
     last: Commit,
     /// `true` if the replica follows the leader, so that it applies the writes in its queue.
     follows: bool,
+    /// `true` from a failure until the sequencer's answer to it.
+    awaits_remedy: bool,
     /// Time of the next attempt to open the database, if it must be opened.
     reopen_at: Option<Instant>,
     attempts: u32,
@@ -189,6 +191,7 @@ impl ReplicaWorker {
             write,
             last: Commit::default(),
             follows: false,
+            awaits_remedy: false,
             reopen_at: None,
             attempts: 0,
             closing: None,
@@ -222,6 +225,7 @@ impl ReplicaWorker {
     }
 
     fn execute(&mut self, command: ReplicaCommand) {
+        self.awaits_remedy &= !matches!(command, ReplicaCommand::Reopen | ReplicaCommand::Rebuild(_));
         match command {
             ReplicaCommand::Write(written) => self.write(&written),
             ReplicaCommand::Row(key, answer) => {
@@ -229,9 +233,11 @@ impl ReplicaWorker {
                     self.database().and_then(|database| Ok(database.row(&key)?.map(|row| row.to_vec())));
                 let _ = answer.send(read);
             }
+            // The sequencer sent it before it knew of the failure. An answer could get a database elected that is about to close.
+            _ if self.awaits_remedy => {}
             ReplicaCommand::Promise(epoch) => {
                 let path = &self.replica.place.path;
-                match with_reserve(path, || vote::promise(&RealDisk, path, epoch)) {
+                match space::with_reserve(&RealDisk, path, || vote::promise(&RealDisk, path, epoch)) {
                     Ok(()) => self.set.send(ReplicaEvent::Promised(self.replica.slot, epoch)),
                     Err(error) => self.fail(error),
                 }
@@ -291,7 +297,7 @@ impl ReplicaWorker {
 
     /// Reports a failure. The sequencer decides what happens next.
     fn fail(&mut self, error: Error) {
-        self.follows = false;
+        (self.follows, self.awaits_remedy) = (false, true);
         let remedy = if error.fault() == ReplicaFault::Damage {
             ReplicaRecovery::Rebuild
         } else {
@@ -337,6 +343,7 @@ impl ReplicaWorker {
         }
         self.reopen_at = Some(timer::now() + if self.attempts == 0 { RETRY / 5 } else { RETRY });
         self.attempts += 1;
+        self.set.vacancy.lock().begin_reopening();
         // The open database still answers reads. It is closed only if the disk can be written to, so that a
         // new one may work.
         let writable = self.check_volume().and_then(|()| {
@@ -357,6 +364,7 @@ impl ReplicaWorker {
                 self.replica.set_activity(Activity::Failed(error.to_string()));
             }
         }
+        self.set.vacancy.lock().end_reopening(self.reopen_at.is_none().then(timer::now));
     }
 
     /// Checks that the files of the replica still exist.
@@ -389,7 +397,7 @@ impl ReplicaWorker {
         let path = self.replica.place.path.clone();
         self.check_volume()?;
         space::release_reserve(&RealDisk, &path);
-        let opened = with_reserve(&path, || self.try_open(&path));
+        let opened = space::with_reserve(&RealDisk, &path, || self.try_open(&path));
         match opened {
             Err(error) if error.is_read_only() && self.setup.is_only_replica() => {
                 tracing::warn!(%error, "the disk is read-only: objects can only be read");
@@ -565,18 +573,6 @@ impl ReplicaWorker {
 
     fn place(&self) -> String {
         self.replica.place.path.display().to_string()
-    }
-}
-
-/// Repeats what a replica needs for a start until it succeeds, if it fails on a full disk that has a reserve.
-fn with_reserve<T>(replica: &Path, mut attempt: impl FnMut() -> Result<T, Error>) -> Result<T, Error> {
-    loop {
-        match attempt() {
-            Err(error)
-                if error.fault() == ReplicaFault::Exhausted && space::release_reserve(&RealDisk, replica) => {
-            }
-            result => return result,
-        }
     }
 }
 

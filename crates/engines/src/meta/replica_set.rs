@@ -5,8 +5,6 @@ use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
-use std::time::Instant;
 
 use crossbeam_channel::Sender;
 use parking_lot::Mutex;
@@ -19,17 +17,14 @@ use super::event::ReplicaEvent;
 use super::invalidation::Invalidations;
 use super::replica::Replica;
 use super::row_cache::RowCache;
+use super::vacancy::LeaderVacancy;
 use crate::sys::timer;
-
-/// Time for which reads wait for a new leader. A replica needs about a second to open again and to be elected.
-const LEADER_WAIT: Duration = Duration::from_secs(3);
 
 /// The replicas of this process.
 pub(super) struct ReplicaSet {
     /// The database that answers reads. `None` while there is no leader.
     leader: RwLock<Option<Arc<Database>>>,
-    /// Time when a leader was last closed.
-    leader_left: Mutex<Option<Instant>>,
+    pub(super) vacancy: Mutex<LeaderVacancy>,
     /// Rows of the leader. They are invalidated while `leader` is locked, so no reader sees the new leader with old rows.
     pub(super) rows: RowCache,
     replicas: RwLock<Vec<Arc<Replica>>>,
@@ -54,7 +49,7 @@ impl ReplicaSet {
     pub(super) fn new(events: Sender<ReplicaEvent>, row_cache_bytes: usize) -> Self {
         Self {
             leader: RwLock::default(),
-            leader_left: Mutex::default(),
+            vacancy: Mutex::default(),
             rows: RowCache::new(row_cache_bytes),
             replicas: RwLock::default(),
             newest: AtomicU64::new(0),
@@ -87,14 +82,14 @@ impl ReplicaSet {
         if leader.as_ref().is_some_and(|database| database.slot == slot) {
             self.rows.invalidate();
             *leader = None;
-            *self.leader_left.lock() = Some(timer::now());
+            self.vacancy.lock().begin(timer::now());
         }
     }
 
-    /// Returns whether the leader was closed so recently that a new one is likely to follow.
+    /// Returns whether a new leader is likely to follow the one that was closed.
     pub(super) fn expects_leader(&self) -> bool {
         let is_final = self.closing.load(Ordering::Acquire) || self.closed().is_some();
-        !is_final && self.leader_left.lock().is_some_and(|left| timer::since(left) < LEADER_WAIT)
+        !is_final && self.vacancy.lock().expects_leader(timer::now())
     }
 
     /// Returns a replica other than `slot` that has every commit that is visible to reads.

@@ -18,6 +18,8 @@ use std::sync::atomic::Ordering;
 use rocksdb::Cache;
 use rocksdb::WriteBufferManager;
 
+use super::Error;
+use super::error::ReplicaFault;
 use crate::sys::disk::Disk;
 use crate::sys::disk::NewFile;
 use crate::sys::disk::is_temporary;
@@ -167,6 +169,20 @@ pub(super) fn has_room_for_logs(disk: &dyn Disk, replica: &Path) -> bool {
     let bytes: u64 =
         logs.filter_map(|name| disk.stat(&replica.join(name)).ok()).map(|stat| stat.length).sum();
     has_room(disk, replica, bytes.saturating_add(RESERVE_BYTES))
+}
+
+/// Repeats what a replica needs for a start until it succeeds, if it fails on a full disk that has a reserve.
+pub(super) fn with_reserve<T>(
+    disk: &dyn Disk,
+    replica: &Path,
+    mut attempt: impl FnMut() -> Result<T, Error>,
+) -> Result<T, Error> {
+    loop {
+        match attempt() {
+            Err(error) if error.fault() == ReplicaFault::Exhausted && release_reserve(disk, replica) => {}
+            result => return result,
+        }
+    }
 }
 
 #[cfg(test)]

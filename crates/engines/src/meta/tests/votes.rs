@@ -159,3 +159,39 @@ fn without_a_quorum_the_remaining_follower_answers_reads() {
     wait_for_all(&meta, 3);
     assert!(meta.set.replicas().iter().all(|replica| !replica.has_followed.load(Ordering::Acquire)));
 }
+
+#[test]
+fn reads_expect_a_leader_while_slow_replicas_are_opened_again() {
+    let places = Places::new("busy", 1);
+    let meta = places.open();
+    wait_for_all(&meta, 1);
+    let _slow = Fault::new("before_report", "busy0", delay(4000));
+    let fault = Fault::new("before_write", "busy0", Action::Error);
+    write(&meta, 0..1).unwrap_err();
+    drop(fault);
+    wait_for("the leader is closed", || meta.reader().is_err());
+    wait_for("a replica leads", || {
+        let (is_expected, leads) = (meta.expects_leader(), meta.reader().is_ok());
+        assert!(is_expected || leads);
+        leads
+    });
+}
+
+/// The sequencer keeps the database of its leader open, so a replica that it has told to close could not do that.
+#[test]
+fn a_replica_that_fails_during_an_election_is_not_elected_before_it_is_opened_again() {
+    let places = Places::new("late", 2);
+    let meta = places.open();
+    wait_for_all(&meta, 2);
+    let elections = || meta.set.elections.load(Ordering::Acquire);
+    let (before, _slow) = (elections(), Fault::new("before_report", "late0", delay(2500)));
+    // The second failure comes after the pause between two elections.
+    let faults = [("late0", Action::Error), ("late1", Action::LateError(Duration::from_millis(1200)))]
+        .map(|(name, action)| Fault::new("before_write", name, action));
+    write(&meta, 0..1).unwrap_err();
+    // A failure that has begun goes on.
+    crate::sys::timer::block_for(Duration::from_millis(200));
+    drop(faults);
+    wait_for("commits are taken", || !meta.has_stopped());
+    assert_eq!(elections(), before + 1);
+}
