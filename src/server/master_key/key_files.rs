@@ -30,6 +30,9 @@ const COPIES: usize = 3;
 /// Size above which a file is no damaged ring, in bytes.
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
+/// Number of bytes in which a damaged ring can differ from the original. Two random keys differ in nearly all their 32 bytes.
+const DAMAGED_BYTES_MAX: usize = 16;
+
 /// Refuses root on the volumes of another user, whose server could not start afterwards.
 pub(in crate::server) fn check_user(volumes: &[PathBuf]) -> Result<(), Error> {
     match volumes.iter().find(|volume| would_lock_out_owner(&volume.join(KEY_FILE))) {
@@ -96,19 +99,37 @@ fn also_decrypting(ring: KeyRing, other: &KeyRing) -> KeyRing {
     if other.ids().iter().all(|id| own.contains(id)) { ring } else { ring.following(other).following(&ring) }
 }
 
-/// Returns a ring with all keys of the file of a volume.
-fn joined(ring: KeyRing, file: KeyRing, volume: &Path) -> KeyRing {
-    if file.extends(&ring) {
-        return file;
-    }
-    let joined = also_decrypting(ring.clone(), &file);
-    if joined.extends(&ring) {
+/// Returns whether a file has a rotation that a ring lacks, also if its earlier keys are slightly damaged.
+fn is_rotation_of(ring: &KeyRing, file: &KeyRing) -> bool {
+    let (own, other) = (ring.expose(), file.expose());
+    let differing = own.iter().zip(other).filter(|(own, other)| own != other).count();
+    other.len() > own.len() && differing <= DAMAGED_BYTES_MAX
+}
+
+/// Returns a ring with the keys of all files. It encrypts with the latest rotation of `own`; if they differ on that, the majority decides.
+fn merged(own: &KeyRing, files: &[(KeyRing, &PathBuf)]) -> KeyRing {
+    let rings = || files.iter().map(|(file, _)| file);
+    let rank = |file: &&KeyRing| {
+        let copies = rings().filter(|other| other.expose() == file.expose()).count();
+        (file.expose().len(), file.extends(own), copies)
+    };
+    let latest = match rings().filter(|file| is_rotation_of(own, file)).max_by_key(rank) {
+        Some(file) if file.extends(own) => file.clone(),
+        Some(damaged) => own.following(damaged),
+        None => own.clone(),
+    };
+    if latest.extends(own) {
         tracing::warn!(
-            file = %volume.join(KEY_FILE).display(),
-            "a key file is damaged or from another history, and its keys only decrypt; repeat any rotation that the metadata has missed"
+            "a key file has a later key than the metadata, and that key now encrypts. Unless the metadata was rolled back, rotate again"
         );
     }
-    joined
+    for (_, volume) in files.iter().filter(|(file, _)| !latest.expose().starts_with(file.expose())) {
+        tracing::warn!(
+            file = %volume.join(KEY_FILE).display(),
+            "a key file is damaged or from another history; its keys are kept for decryption. After a rollback, rotate again"
+        );
+    }
+    rings().fold(latest, also_decrypting)
 }
 
 /// Returns a ring with the keys that the files have, and the volumes whose files may have others. All histories of a
@@ -119,13 +140,13 @@ pub(super) fn with_later_keys(
     volumes: &[PathBuf],
     credentials: &Credentials,
 ) -> (KeyRing, Vec<PathBuf>) {
-    let (ids, mut ring, mut unopened) = (own.ids(), own.clone(), Vec::new());
+    let (ids, mut opened, mut unopened) = (own.ids(), Vec::new(), Vec::new());
     for volume in volumes {
         let may_have_others = match read(volume).map(|stored| (open(&stored, credentials), stored)) {
             // A standby has discarded the key that it generated before it joined.
             Ok((Ok(other), _)) if has_second_site && other.ids().len() == 1 => false,
             Ok((Ok(other), _)) => {
-                ring = joined(ring, other, volume);
+                opened.push((other, volume));
                 false
             }
             Ok((Err(_), stored)) if is_damaged(&stored, credentials) => {
@@ -136,7 +157,18 @@ pub(super) fn with_later_keys(
         };
         unopened.extend(may_have_others.then(|| volume.clone()));
     }
-    (ring, unopened)
+    (merged(own, &opened), unopened)
+}
+
+/// Refuses if a file exists and cannot be read, because it may have a key that is believed to be lost.
+pub(super) fn check_readable(volumes: &[PathBuf]) -> Result<(), Error> {
+    match volumes.iter().find(|volume| matches!(read(volume), Err(UnreadKeys(usize::MAX)))) {
+        Some(volume) => Err(Error::Other(format!(
+            "{} is unreadable, and may have the key: make it readable, or move it to a safe place",
+            volume.join(KEY_FILE).display()
+        ))),
+        None => Ok(()),
+    }
 }
 
 /// Describes a volume whose later keys cannot be opened.

@@ -141,6 +141,7 @@ pub(super) fn is_lost(
     files: &CredentialFiles,
     credentials: &Credentials,
 ) -> Result<bool, Error> {
+    key_files::check_readable(&files.roots)?;
     Ok(load(meta.read::<Cursor>(&SystemRow::MasterKey.row())?.as_ref(), files, credentials).is_err())
 }
 

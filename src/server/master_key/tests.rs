@@ -172,6 +172,7 @@ fn an_unreadable_file_is_reported_and_not_replaced() {
     std::os::unix::fs::symlink(&path, &path).unwrap();
     let start = |volume| load_or_generate(&meta, &places(volume), &none, &seeded());
     assert!(start(&broken).is_err(), "it may be the only copy");
+    assert!(is_lost(&meta, &places(&broken), &none).is_err(), "so it cannot be given up");
     start(&intact).unwrap();
     assert!(rotate(&meta, &places(&broken), &none, &seeded()).is_err());
     let LoadedRing { ring, problems } = start(&broken).unwrap();
@@ -256,4 +257,24 @@ fn a_rebuild_prefers_the_file_that_opens_and_names_one_that_does_not() {
     damage(&first, 4, ["0", "1"]);
     assert!(ids(&second, &alone).unwrap_err().to_string().contains(KEY_FILE));
     assert_eq!(ids(&second, &both).unwrap(), before);
+}
+
+#[test]
+fn one_damaged_file_does_not_undo_a_rotation_after_a_rollback() {
+    let (entropy, none) = (seeded(), keys(None, None));
+    for (count, damaged, position) in [(1, 0, 0), (2, 0, 0), (3, 0, 0), (3, 2, 0), (3, 0, 64), (3, 2, 64)] {
+        let (volumes, other) =
+            (Vec::from_iter((0..count).map(|_| TempDir::new().unwrap())), TempDir::new().unwrap());
+        let roots = volumes.iter().map(|volume| volume.path().to_owned()).collect();
+        let (files, outdated) = (CredentialFiles { roots, may_generate: true }, open(&volumes[0]));
+        load_or_generate(&outdated, &files, &none, &entropy).unwrap();
+        let rotated = rotate(&open(&other), &files, &none, &entropy).unwrap().ids();
+        damage(&volumes[damaged], position, ["0", "1"]);
+        let ids = load_or_generate(&outdated, &files, &none, &entropy).unwrap().ring.ids();
+        assert_eq!(
+            (ids.first(), ids.last()),
+            (rotated.first(), rotated.last()),
+            "{count} {damaged} {position}"
+        );
+    }
 }
