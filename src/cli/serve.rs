@@ -285,7 +285,8 @@ fn serve(
     let Some(waited) = waited else { return Ok(Ending::Stop) };
     waited.context("the server could not start")?;
     let started = if is_trial { server::start_trial(config) } else { server::start_serving(config) };
-    let (running, startup_message) = started.context("the server could not start")?;
+    let (running, startup_message) =
+        started.map_err(server::Error::with_remedy).context("the server could not start")?;
     address_file::write(&settings.2, &running, startup_message.credentials_file());
     let mut settings = SettingsReloader::new(settings, log.clone(), running.live_settings.clone());
     tracing::info!("{}", startup_message.copies());

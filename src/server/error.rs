@@ -58,6 +58,23 @@ pub enum Error {
     Other(String),
 }
 
+impl Error {
+    /// Adds the remedies to an error that damaged metadata may have caused.
+    pub(crate) fn with_remedy(self) -> Self {
+        match &self {
+            Self::Metadata(error) | Self::Store(holdall_store::store::Error::Metadata(error))
+                if error.may_need_recovery() =>
+            {
+                Self::Other(format!(
+                    "{self}. `holdall check` shows the state of the metadata. If it is damaged, restore a backup (docs/backup.md), \
+                     or see docs/recovery.md"
+                ))
+            }
+            _ => self,
+        }
+    }
+}
+
 /// Returns advice for errors of a volume's directory.
 fn directory_hint(error: &io::Error) -> &'static str {
     match error.kind() {
@@ -79,3 +96,7 @@ fn hint(error: &io::Error) -> &'static str {
         _ => "",
     }
 }
+
+#[cfg(test)]
+#[path = "error_tests.rs"]
+mod tests;

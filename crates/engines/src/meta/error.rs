@@ -157,6 +157,12 @@ impl Error {
         matches!(self.kind, MetadataErrorKind::Corrupt(_) | MetadataErrorKind::Newer(_))
     }
 
+    /// Returns whether a replica is damaged, or too few of them can be opened.
+    #[doc(hidden)]
+    pub fn may_need_recovery(&self) -> bool {
+        self.fault() == ReplicaFault::Damage || self.is_quorum()
+    }
+
     /// Returns the fault of the replica.
     pub(super) fn fault(&self) -> ReplicaFault {
         match &self.kind {
