@@ -105,6 +105,24 @@ def lost_metadata(_: None) -> None:
         record.compare()
 
 
+@check("after a rebuild without the key, the status reports objects that cannot be decrypted")
+def lost_key_file(_: None) -> None:
+    with scratch() as (folder, ends):
+        place = Place(folder / "site", ends)
+        record = started(place)
+        record.put("secret", 100_000, headers=ENCRYPTED)
+        place.server.stop()
+        place.type("mv disk1/master-key.hex saved; rm -r disk*/meta disk*/master-key.hex; holdall check --rebuild-metadata --yes $VOLUMES")
+        place.server.start()
+        equal(place.client().request("GET", "/photos/secret")[0], 500)
+        true("cannot be decrypted" in place.shell("holdall status").stdout, "the status")
+        place.server.stop()
+        place.type("mv saved disk1/master-key.hex")
+        place.server.start()
+        record.compare()
+        true("cannot be decrypted" not in place.shell("holdall status").stdout, "the status with the key")
+
+
 @check("a rollback of the metadata alone does not undo a rotation, and the restore of an earlier backup says that it does")
 def rollback(_: None) -> None:
     with scratch() as (folder, ends):

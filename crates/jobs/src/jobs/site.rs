@@ -102,6 +102,10 @@ impl Job for OnPrimary {
         self.1.cursor()
     }
 
+    fn has_news_since(&self, saved: &[u8]) -> bool {
+        self.1.has_news_since(saved)
+    }
+
     fn resume(&mut self, cursor: &[u8]) {
         self.1.resume(cursor);
     }

@@ -193,6 +193,23 @@ async fn scrub_finds_and_repair_fixes_every_flipped_bit() {
 }
 
 #[tokio::test]
+async fn a_scrub_reports_corruption_before_its_end() {
+    let fixture = Fixture::new(2, 2);
+    fixture.put(&*fixture.bucket("bucket").await, "key", &body(1, LARGE)).await;
+    flip(&fixture.files()[0].1, 7_919);
+    let control = JobControl::new("scrub", 0, Arc::default(), Arc::new(SystemClock));
+    let mut scrub =
+        ScrubJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock), Duration::from_secs(3600));
+    let maintenance = fixture.store.maintenance();
+    while maintenance.scrub_damage() == 0 {
+        assert_eq!(scrub.step(&control).await.unwrap(), Step::Busy);
+    }
+    assert!(scrub.has_news_since(&[]) && !scrub.has_news_since(&scrub.cursor()));
+    steps_until_idle(&mut scrub, &control).await;
+    assert_eq!((maintenance.scrub_damage(), maintenance.last_scrub().unwrap().bad), (0, 1));
+}
+
+#[tokio::test]
 async fn a_requested_scrub_finds_deleted_copies() {
     let fixture = Fixture::new(2, 2);
     let bucket = fixture.bucket("bucket").await;

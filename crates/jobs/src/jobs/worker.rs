@@ -99,6 +99,12 @@ pub trait Job {
         Vec::new()
     }
 
+    /// Returns whether the cursor has a finding that the saved one lacks, and that the job would not find again after a crash.
+    #[doc(hidden)]
+    fn has_news_since(&self, _saved: &[u8]) -> bool {
+        false
+    }
+
     /// Continues a pass from a cursor that was saved by an earlier process, perhaps of an earlier release. If
     /// the cursor cannot be read, the pass starts from the beginning.
     fn resume(&mut self, _cursor: &[u8]) {}
@@ -479,7 +485,8 @@ impl JobStateWriter {
         // empty.
         let due = due || (rests && saved.cursor != row.cursor);
         // A pass that an operator has started must survive a crash.
-        let due = due || (control.is_urgent() && saved.cursor.is_empty());
+        let due =
+            due || (control.is_urgent() && saved.cursor.is_empty()) || job.has_news_since(&saved.cursor);
         if !due || *saved == row {
             return;
         }

@@ -44,6 +44,7 @@ use std::cell::Cell;
 use std::cell::RefCell;
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 use crate::auth::UnverifiedCredentials;
 use crate::config::EventTarget;
@@ -110,6 +111,8 @@ pub struct Service {
     bucket_access_cache: BucketAccessCache,
     /// Contains the keys of SSE-S3.
     local_key_service: LocalKeyService,
+    /// Number of reads that have failed because no key opens their data key.
+    undecryptable_reads: AtomicU64,
     /// Contains the keys of SSE-KMS.
     key_service: Arc<dyn KeyService>,
     check_event_target: CheckEventTarget,
@@ -169,6 +172,7 @@ impl Service {
             account_access_cache: AccountAccessCache::new(),
             bucket_access_cache: BucketAccessCache::new(),
             local_key_service,
+            undecryptable_reads: AtomicU64::new(0),
             key_service,
             check_event_target: Box::new(|_| Ok(())),
             old_server: None,

@@ -90,6 +90,8 @@ pub(super) struct Inspection {
     /// Blobs that the first census has found so far.
     pub(super) first_counts: RwLock<BlobCounts>,
     pub(super) last_scrub: RwLock<Option<ScrubSummary>>,
+    /// Corrupt copies and shards that the running scrub has found.
+    pub(super) scrub_damage: AtomicU64,
 }
 
 /// The requests that run, and their records that are not written yet.

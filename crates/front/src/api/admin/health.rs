@@ -59,6 +59,12 @@ pub(super) fn blob_problems(redundancy: &Redundancy, weaker: u64, jobs: &[Job]) 
     reasons
 }
 
+/// Returns a reason if the running scrub has found corrupt files.
+pub(super) fn running_scrub(corrupt: u64) -> Option<String> {
+    let files = count(corrupt, "corrupt copy or shard", "corrupt copies or shards");
+    (corrupt > 0).then(|| format!("the running scrub has found {files}; {SCRUB_AGAIN}"))
+}
+
 /// Returns the problems of a volume and of its metadata replica.
 pub(super) fn volume_problems(Volume { path, health, reason, metadata, .. }: &Volume) -> Vec<String> {
     let mut reasons = Vec::new();

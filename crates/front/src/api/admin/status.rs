@@ -81,6 +81,8 @@ pub(super) async fn survey(state: &AdminState, names_objects: bool) -> Result<Fu
         protection.lost_objects.clear();
     }
     survey.add_problems(ComponentKind::Deployment, "", state.start_problems.iter().cloned());
+    let undecryptable = state.backend.identities().ok().and_then(|service| service.decryption_problem());
+    survey.add_problems(ComponentKind::Data, "", undecryptable);
     status.reasons = survey.reasons();
     status.healthy = status.reasons.is_empty();
     let components = state.registry.record(survey, SystemClock.now(), &state.metrics);
@@ -141,6 +143,13 @@ async fn add_data(
         false => (redundancy.last_census.as_ref(), health::blob_problems(redundancy, weaker_blobs, jobs)),
     };
     survey.report(ComponentKind::Data, "", Evidence::of_date(counted.map(String::as_str), false), problems);
+    if let Some(store) = state.store.upgrade().filter(|_| !is_shared) {
+        survey.add_problems(
+            ComponentKind::Data,
+            "",
+            health::running_scrub(store.maintenance().scrub_damage()),
+        );
+    }
     for volume in volumes.iter().filter(|_| !is_shared) {
         let evidence = if volume.health == "suspect" { Evidence::Missing(None) } else { Evidence::Examined };
         survey.report(ComponentKind::Volume, &volume.path, evidence, health::volume_problems(volume));

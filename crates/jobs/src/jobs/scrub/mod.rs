@@ -150,6 +150,11 @@ impl ScrubJob {
         Ok(Step::Idle)
     }
 
+    /// Shows the findings of the running pass in the status, because a pass can take days.
+    fn publish_damage(&self) {
+        self.store.maintenance().set_scrub_damage(self.pass.as_ref().map_or(0, |pass| pass.summary.bad));
+    }
+
     fn is_due(&self) -> bool {
         self.last.is_none_or(|last| self.clock.now().distance(last.began) >= self.interval.get())
     }
@@ -294,6 +299,11 @@ impl Job for ScrubJob {
         cursor::encode(self.last.as_ref(), self.pass.as_ref())
     }
 
+    fn has_news_since(&self, saved: &[u8]) -> bool {
+        let known = || cursor::decode(saved).unwrap_or_default().1.map_or(0, |pass| pass.summary.bad);
+        self.pass.as_ref().is_some_and(|pass| pass.summary.bad > 0 && pass.summary.bad != known())
+    }
+
     fn resume(&mut self, cursor: &[u8]) {
         (self.last, self.pass) = cursor::decode(cursor).unwrap_or_default();
         // After a migration, the pass is about the other engine.
@@ -302,13 +312,18 @@ impl Job for ScrubJob {
         let is_of_part_store =
             |pass: &Pass| !has_such_volume && pass.lanes.iter().any(|lane| lane.volume == PART_STORE);
         self.pass.take_if(|pass| is_of_part_store(pass) != is_shared);
+        self.publish_damage();
         if let Some(last) = self.last {
             self.store.maintenance().set_last_scrub(last);
         }
     }
 
     fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {
-        Box::pin(self.advance(control))
+        Box::pin(async move {
+            let step = self.advance(control).await;
+            self.publish_damage();
+            step
+        })
     }
 }
 

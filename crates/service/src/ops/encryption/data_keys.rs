@@ -1,5 +1,7 @@
 //! Data keys of objects: created for new objects, opened to read, and sealed again if the key holder changes.
 
+use std::sync::atomic::Ordering;
+
 use crate::crypto::DataKey;
 use crate::crypto::MasterKey;
 use crate::crypto::UnsealError;
@@ -13,6 +15,7 @@ use crate::s3::encryption::ManagedEncryption;
 use crate::s3::error_code::ErrorCode;
 use crate::store::Bucket;
 use crate::store::Cipher;
+use crate::store::KEY_FILE;
 use crate::store::NewObject;
 use crate::store::records::BucketEncryption;
 use crate::store::records::Encryption;
@@ -38,13 +41,29 @@ impl Service {
         Ok(Some((Box::new(Encryption { holder, data_key }), Cipher { key, hides_md5 })))
     }
 
-    /// Opens the data key of an object that the server itself reads, such as for replication.
+    /// Opens a data key that the deployment or its key service has sealed.
     ///
     /// # Errors
     /// The key service failed, or only the client has the key.
     pub async fn open_own(&self, encryption: &Encryption) -> Result<DataKey, Error> {
         let (key_service, id) = self.key_service_for(&encryption.holder).ok_or_else(missing_key)?;
-        Ok(key_service.open(id, &encryption.data_key).await?)
+        let opened = key_service.open(id, &encryption.data_key).await;
+        if matches!(opened, Err(KeyError::Damaged)) {
+            self.undecryptable_reads.fetch_add(1, Ordering::Relaxed);
+        }
+        Ok(opened?)
+    }
+
+    /// Returns a sentence for the status, if a read since the start has met a data key that no key of the server opens.
+    #[doc(hidden)]
+    pub fn decryption_problem(&self) -> Option<String> {
+        let reads = self.undecryptable_reads.load(Ordering::Relaxed);
+        (reads > 0).then(|| {
+            format!(
+                "encrypted objects cannot be decrypted (failed reads since the start: {reads}): restore {KEY_FILE} or the key \
+                 of the key service, or delete these objects; then restart the server (docs/encryption.md)"
+            )
+        })
     }
 
     /// Returns the key holder of new objects if the request does not specify an encryption: the default of
@@ -154,7 +173,7 @@ impl OperationContext<'_> {
         };
         match (self.service.key_service_for(&encryption.holder), customer) {
             (Some(_), Some(_)) => Err(not_applicable()),
-            (Some((key_service, id)), None) => Ok(Some(key_service.open(id, &encryption.data_key).await?)),
+            (Some(_), None) => self.service.open_own(encryption).await.map(Some),
             (None, None) => Err(missing_key()),
             (None, Some(customer)) => match unseal_with(customer, encryption)? {
                 Some(key) => Ok(Some(key)),

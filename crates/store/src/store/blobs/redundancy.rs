@@ -162,6 +162,18 @@ impl<'a> BlobMaintenance<'a> {
         *self.store.inspection.last_scrub.write() = Some(summary);
     }
 
+    /// Returns the number of corrupt copies and shards that the running scrub has found.
+    #[doc(hidden)]
+    pub fn scrub_damage(self) -> u64 {
+        self.store.inspection.scrub_damage.load(Ordering::Relaxed)
+    }
+
+    /// Sets the result of [`Self::scrub_damage`].
+    #[doc(hidden)]
+    pub fn set_scrub_damage(self, corrupt: u64) {
+        self.store.inspection.scrub_damage.store(corrupt, Ordering::Relaxed);
+    }
+
     fn update_metrics(self, redundancy: &Redundancy) {
         let metrics = &self.store.metrics;
         if let Some(blobs) = &redundancy.blobs_by_copies {
