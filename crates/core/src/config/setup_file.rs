@@ -100,6 +100,9 @@ pub struct EntityEntry {
     password_hash_file: Option<PathBuf>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub must_change_password: Option<bool>,
+    /// `true` if the person has chosen the name, and no administrator.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub chosen_name: Option<bool>,
     /// Time of the user's last revocation, which states that the password is newer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub renewed_after: Option<String>,
@@ -165,6 +168,7 @@ impl EntityEntry {
             ("session_seconds", self.session_seconds.is_some(), "role"),
             ("password_hash_file", self.password_hash.is_some() || self.password_hash_file.is_some(), "user"),
             ("must_change_password", self.must_change_password.is_some(), "user"),
+            ("chosen_name", self.chosen_name.is_some(), "user"),
             ("renewed_after", self.renewed_after.is_some(), "user"),
             ("home", self.home.is_some() || self.home_quota.is_some(), "user"),
         ];

@@ -10,6 +10,7 @@ use zeroize::Zeroizing;
 use super::login;
 use super::login_profile::new_password;
 use super::password_hasher::purpose;
+use super::people::profile;
 use crate::base::AccountId;
 use crate::config::setup::Key;
 use crate::config::setup::Policy;
@@ -17,7 +18,6 @@ use crate::config::setup_file::AccountEntry;
 use crate::config::setup_file::EntityEntry;
 use crate::config::setup_file::ProviderEntry;
 use crate::config::setup_file::SetupFile;
-use crate::config::site::is_mail_address;
 use crate::iam::Error;
 use crate::iam::IamService;
 use crate::iam::Name;
@@ -44,6 +44,7 @@ use crate::store::records::PasswordPolicy;
 use crate::store::records::Record;
 use crate::store::records::Role;
 use crate::store::records::User;
+use crate::store::records::UserProfile;
 
 /// The identities and bucket settings of a deployment.
 #[derive(Default, Serialize, Deserialize)]
@@ -169,11 +170,6 @@ impl IamService {
         if profile.display_name.is_some() || profile.email.is_some() {
             export.leave_out("display names and e-mail addresses");
         }
-        if profile.has_chosen_name && is_mail_address(&user.name) {
-            export.leave_out(
-                "the check of e-mail addresses that people have chosen as user names, so review these users",
-            );
-        }
         if profile.asks_first || !profile.blocked.is_empty() {
             export.leave_out("blocked senders, and the choice to accept shares first");
         }
@@ -183,6 +179,7 @@ impl IamService {
         let mut entry = entity(account, (user.name, user.path), user.policies);
         (entry.groups, entry.boundary, entry.tags) =
             (user.groups, user.boundary, user.tags.into_iter().collect());
+        entry.chosen_name = profile.has_chosen_name.then_some(true);
         entry.disabled = user.is_disabled.then_some(true);
         (entry.home, entry.home_quota) =
             login.home.map_or((None, None), |home| (Some(home.bucket), home.quota));
@@ -303,6 +300,22 @@ pub(crate) async fn complete_login(
             login::put(transaction, &user.id, &new);
         }
         Ok(new != old)
+    })
+    .await
+}
+
+/// Records that a person has chosen the name of a user.
+pub(crate) async fn mark_name_as_chosen(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
+    call.change(async |transaction| {
+        let (user, _) = login::find(transaction, name).await?;
+        let before =
+            transaction.read::<UserProfile>(identity_keys::profile(call.account, &user.name)).await?;
+        profile::put(
+            transaction,
+            &user.name,
+            &UserProfile { has_chosen_name: true, ..before.unwrap_or_default() },
+        );
+        Ok(())
     })
     .await
 }

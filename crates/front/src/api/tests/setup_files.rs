@@ -64,6 +64,29 @@ async fn a_person_who_has_chosen_a_name_does_not_get_the_policies_of_its_entry()
 }
 
 #[actix_rt::test]
+async fn an_export_keeps_that_a_person_has_chosen_a_name() {
+    let (old, new) = (Server::new(), Server::new());
+    old.join(&json!({ "home": false }), "backup").await;
+    let file = json!({ "user": old.exported().await["user"] });
+    new.apply(reader("backup", &Value::Null)).await.unwrap();
+    new.administer("CreateAccessKey", &[("UserName", "backup")]).await;
+    assert!(
+        new.apply(file.clone()).await.is_err(),
+        "the user of a program must not get the person's password"
+    );
+    new.remove_person("backup").await;
+    let mut misspelt = file.clone();
+    misspelt["user"][0]["groups"] = json!(["typo"]);
+    assert!(new.apply(misspelt).await.is_err());
+    new.apply(file.clone()).await.unwrap();
+    assert_eq!(new.apply(file).await.unwrap(), [""; 0]);
+    assert_eq!(
+        new.apply(reader("backup", &Value::Null)).await.unwrap_err().code,
+        ErrorCode::EntityAlreadyExists
+    );
+}
+
+#[actix_rt::test]
 async fn an_entry_applies_to_a_name_that_an_administrator_has_chosen() {
     let server = Server::with_file().await;
     server.join(&json!({ "home": false, "name": "ann" }), "ann").await;

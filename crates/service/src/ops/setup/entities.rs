@@ -10,6 +10,8 @@ use crate::config::setup_file::EntityEntry;
 use crate::config::setup_file::ProviderEntry;
 use crate::iam::Name;
 use crate::iam::Paging;
+use crate::iam::access_key;
+use crate::iam::access_key::TargetUser;
 use crate::iam::account;
 use crate::iam::attachment;
 use crate::iam::boundary;
@@ -136,7 +138,15 @@ impl SetupRun<'_> {
             self.add_change("user", &wanted.name, &format!("removed from {group}"));
         }
         self.set_policies::<records::User>(account, &name, wanted).await?;
-        self.login(account, &name, wanted.clone()).await
+        self.login(account, &name, wanted.clone()).await?;
+        // This comes last, because the guard for such a name would refuse to complete the entry.
+        if wanted.chosen_name == Some(true)
+            && !self.service.iam().profile(account, &name).await?.has_chosen_name
+        {
+            export::mark_name_as_chosen(&self.call("iam:UpdateUser", account)?, &name).await?;
+            self.add_change("user", &wanted.name, "name marked as chosen by the person");
+        }
+        Ok(())
     }
 
     /// Creates the deleted former owner of a home, because other entries can name that user. It gets no password, key or permission.
@@ -185,7 +195,16 @@ impl SetupRun<'_> {
         Ok(())
     }
 
-    /// Refuses a user who has chosen the name of an entry, unless the entry means this person. The name of a home has a part of
+    /// Returns whether a user has neither a password, a home nor a key, as after an entry that has failed halfway.
+    async fn is_unused(&self, account: AccountId, name: &Name) -> Result<bool, Error> {
+        let login = login_profile::overview(&self.call("iam:GetLoginProfile", account)?, name).await?;
+        let keys =
+            access_key::list(&self.call("iam:ListAccessKeys", account)?, &TargetUser::User(name.clone()))
+                .await?;
+        Ok(login.password.is_none() && login.home.is_none() && keys.is_empty())
+    }
+
+    /// Refuses an entry if its person or the existing user has chosen the name, unless they are the same. The name of a home has a part of
     /// the unique id, so it tells them apart. For a user without a home, the entry must give nothing new.
     async fn refuse_namesake(
         &self,
@@ -193,12 +212,20 @@ impl SetupRun<'_> {
         user: &records::User,
         wanted: &EntityEntry,
     ) -> Result<(), Error> {
-        if !self.service.iam().profile(account, name).await?.has_chosen_name {
+        let is_chosen = self.service.iam().profile(account, name).await?.has_chosen_name;
+        if !is_chosen && (wanted.chosen_name != Some(true) || self.is_unused(account, name).await?) {
             return Ok(());
         }
         let home = login_profile::overview(&self.call("iam:GetLoginProfile", account)?, name).await?.home;
         let remedy = match home {
             Some(home) if wanted.home.as_ref() == Some(&home.bucket) => return Ok(()),
+            _ if !is_chosen => {
+                let message = format!(
+                    "The entry is of a person who has chosen the name {name}, and an administrator has made a user with that name. \
+                     If they are the same, remove chosen_name from the entry. Otherwise rename one of them."
+                );
+                return Err(Error::with(ErrorCode::EntityAlreadyExists, message));
+            }
             Some(home) => format!("add home = {:?} to the entry", home.bucket),
             None if gives_nothing_new(account, wanted, user) => return Ok(()),
             None => "give the permissions with the console or with IAM first".to_owned(),
