@@ -80,7 +80,7 @@ impl World<'_> {
                     }
                     check_usage(site, bucket)?;
                     self.check_activity(site, bucket)?;
-                    check_timeline(site, &site.client(), bucket, true)?;
+                    check_timeline(site, &site.client(), bucket, true, false)?;
                     self.check_rights(site, bucket, role == "primary")
                 };
                 self.time.until(check).map_err(|message| format!("on the {role}, {message}"))?;
@@ -240,7 +240,8 @@ impl World<'_> {
             ensure(if access == Access::None { is_refused(status) } else { status == 200 }, || {
                 format!("{user} gets {status} for a listing of {name}, with the access {access:?}")
             })?;
-            check_timeline(site, &client, bucket, access != Access::None)
+            let is_member = bucket.access_of(credential.user) != Access::None;
+            check_timeline(site, &client, bucket, access != Access::None, is_member)
                 .map_err(|message| format!("for {user}, {message}"))?;
             // The objects are no pictures. The stored preview says so, but only to those who may read them.
             if let Some(key) =

@@ -31,13 +31,19 @@ fn capture_date(content: &[u8]) -> Option<u64> {
 }
 
 /// Checks that the timeline of a bucket has exactly the films that a client can read, with their capture dates and no other month.
-pub fn check_timeline(site: &Site, client: &Client, bucket: &Bucket, may_list: bool) -> Result<(), String> {
+pub fn check_timeline(
+    site: &Site,
+    client: &Client,
+    bucket: &Bucket,
+    may_list: bool,
+    is_member: bool,
+) -> Result<(), String> {
     let (console, name) = (client.at(site.running().console_address.unwrap()), &bucket.name);
     let query = json!({ "within": { "bucket": name, "folder": "" } });
     let ask = |what: &str| call(&console, "POST", &format!("/-/api/files/{what}"), &query);
     let (dates, page) = (ask("capture-dates"), ask("timeline"));
     if bucket.settings.kind == BucketKind::Team {
-        check_first_screen(&console, name, may_list.then(|| json_of(&page)))?;
+        check_first_screen(&console, name, may_list.then(|| json_of(&page)), may_list && is_member)?;
     }
     if !may_list {
         let statuses = [dates.status, page.status];
@@ -65,9 +71,14 @@ pub fn check_timeline(site: &Site, client: &Client, bucket: &Bucket, may_list: b
     )
 }
 
-/// Checks that the first screen of all places has no other item of a bucket than the timeline of that bucket. Stored excerpts answer
+/// Checks that the first screen of all places has the items that the timeline of a bucket has. Stored excerpts answer
 /// it, which other callers have left, and which may be outdated.
-fn check_first_screen(console: &Client, bucket: &str, exact: Option<Value>) -> Result<(), String> {
+fn check_first_screen(
+    console: &Client,
+    bucket: &str,
+    exact: Option<Value>,
+    is_member: bool,
+) -> Result<(), String> {
     let items = |page: &Value| {
         let all = page["entries"].as_array().into_iter().flatten().filter(|item| item["bucket"] == bucket);
         Vec::from_iter(all.map(|item| (item["key"].clone(), item["etag"].clone())))
@@ -78,7 +89,9 @@ fn check_first_screen(console: &Client, bucket: &str, exact: Option<Value>) -> R
             call(console, "POST", "/-/api/files/timeline", &json!({ "accepts_outdated": accepts_outdated }));
         let shown = if reply.status == 200 { items(&json_of(&reply)) } else { Vec::new() };
         // The bucket is no place of a caller who reads it without being a member.
-        let is_right = shown == exact || shown.iter().all(|item| accepts_outdated && exact.contains(item));
+        let is_right = shown == exact
+            || !is_member && shown.is_empty()
+            || accepts_outdated && shown.iter().all(|item| exact.contains(item));
         ensure(reply.status < 500 && is_right, || {
             format!("the first screen is {}, and {bucket} has {exact:?}", reply.text())
         })?;

@@ -92,11 +92,11 @@ impl PreviewStore<'_> {
         self.store.entropy.fill(&mut lots);
         for (((row, preview), version), lot) in page.into_iter().zip(versions).zip(lots) {
             let is_excerpt = is_excerpt(&preview.record);
-            if !is_excerpt && version.is_none_or(|version| fingerprint(&version.record) != preview.record.fingerprint)
+            if !is_excerpt
+                && version.is_none_or(|version| fingerprint(&version.record) != preview.record.fingerprint)
                 || preview.record.expires.is_some_and(|expires| expires <= now)
                 || is_crowded && lot < 32
-                // As with versions, an unreachable database must not keep the previews of the others.
-                || is_excerpt && !Box::pin(self.prune_excerpt(&row, preview)).await.unwrap_or(false)
+                || is_excerpt && !self.prune_or_warning(&row, preview).await
                 || is_thorough && !self.rewrite(&row).await?
             {
                 due.push(row);
@@ -106,6 +106,12 @@ impl PreviewStore<'_> {
             self.replace(&due, None).await?;
         }
         Ok(SweptPreviews { deleted: due.len() as u64, next })
+    }
+
+    /// Returns whether an excerpt can stay. As with versions, an unreachable database must not keep the previews of the others.
+    async fn prune_or_warning(self, row: &RowKey, excerpt: Stored<StoredPreview>) -> bool {
+        let warn = |error: &Error| tracing::warn!(%error, "an excerpt of a timeline cannot be checked, and is deleted");
+        Box::pin(self.prune_excerpt(row, excerpt)).await.inspect_err(warn).unwrap_or(false)
     }
 
     /// Returns `false` if the preview is damaged or empty, or if there is no room for it.
