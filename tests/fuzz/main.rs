@@ -145,8 +145,7 @@ impl Mutator {
         if self.below(20) == 0 {
             let from = word_at(&input, self.below(input.len())).start;
             let to = (word_at(&input, (from + self.below(8)).min(input.len())).end + 1).min(input.len());
-            input.splice(from..to, input[from..to].repeat(1 + self.below(5000)));
-            return input;
+            return [&input[..from], &input[from..to].repeat(1 + self.below(5000)), &input[to..]].concat();
         }
         for _ in 0..=self.below(4) {
             let from = self.below(input.len() + 1);

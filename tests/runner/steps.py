@@ -14,6 +14,10 @@ CHECK, TEST, EXTRA = ("check", "test"), ("test",), ("extra",)
 # All steps of `make test` use the same features, so that everything is compiled once.
 FEATURES = "--locked --workspace --features failpoints,select,hdfs"
 LINT = "--quiet -- -D warnings"
+# rustc is some percent faster if its allocator asks for huge pages.
+COMPILE = "env MALLOC_CONF=thp:always,metadata_thp:always"
+# What `cargo clippy` sets. rustdoc needs the checked crates too, and with the same variables it takes those of the lint.
+WITH_CLIPPY = "RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings"
 # Seconds for a build on a new machine, with all dependencies.
 BUILD_LIMIT = 5400
 
@@ -54,7 +58,8 @@ def check(name: str, command: str, groups: tuple[str, ...] = CHECK) -> Step:
 
 def lint(name: str, command: str, groups: tuple[str, ...], after: tuple[str, ...]) -> Step:
     """Returns a step of cargo that no other step needs. It has the lowest priority, so it takes only idle processors."""
-    return Step(name, f"nice -n 19 cargo {command}", groups, Kind.CHECK, load=0, after=("server", "build", *after), limit=BUILD_LIMIT)
+    return Step(name, f"nice -n 19 {COMPILE} {command}", groups, Kind.CHECK, load=0, after=("server", "build", *after),
+                limit=BUILD_LIMIT)
 
 
 def clients(name: str, groups: tuple[str, ...], settings: str = QUICK, suites: str = "", load: float = 1,
@@ -94,15 +99,15 @@ def with_optimised_server(step: Step) -> Step:
 
 STEPS = [
     # Any integration test needs the server. `cargo build` would give some dependencies other features than the tests do.
-    Step("server", f"cargo test {FEATURES} --no-run --test tidy", kind=Kind.BUILD, limit=BUILD_LIMIT),
-    Step("build", f"cargo test {FEATURES} --no-run --message-format=json-render-diagnostics >{ARTIFACTS}", kind=Kind.BUILD,
+    Step("server", f"{COMPILE} cargo test {FEATURES} --no-run --test tidy", kind=Kind.BUILD, limit=BUILD_LIMIT),
+    Step("build", f"{COMPILE} cargo test {FEATURES} --no-run --message-format=json-render-diagnostics >{ARTIFACTS}", kind=Kind.BUILD,
          load=1.5, needs=("server",), limit=BUILD_LIMIT),
     Step("cargo", WITH_POSTGRES + RUST, TEST, load=2, needs=("build",), packages=("pebble:pebble",), limit=3600),
     # It shares the processors with the build and the Rust tests, so it has their limit. Each case has a limit of its own.
     Step("s3-tests", "s3-tests/run.sh", TEST, needs=("server",), packages=("git:git",), limit=3600),
     # The drills of several databases need failpoints.
-    Step("optimised", "cargo build --profile quick --locked --features failpoints,select,hdfs", kind=Kind.BUILD, load=2, after=("build",),
-         limit=BUILD_LIMIT),
+    Step("optimised", f"{COMPILE} cargo build --profile quick --locked --features failpoints,select,hdfs", kind=Kind.BUILD, load=2,
+         after=("build",), limit=BUILD_LIMIT),
     # Each test runs with copies and with parity. The drills drop the page cache of the whole machine, which some Rust tests observe.
     Step("drill", 'conformance/drills/torture.py --short --report "$TEST_LOGS/durability.md"', EXTRA, load=2.5, needs=("server",),
          after=("build", "cargo"), packages=DISK_TOOLS, cleanup="conformance/drills/torture.py --clean", limit=3600),
@@ -186,13 +191,13 @@ STEPS = [
     Step("runner-tests", f"{UNITTESTS} tests/runner", CHECK, load=0.5),
     Step("drill-tests", f"{UNITTESTS} conformance/drills", CHECK, load=0.5),
     Step("bench-tests", f"{UNITTESTS} benches", CHECK, load=0.5),
-    lint("clippy", f"clippy {FEATURES} --all-targets {LINT}", CHECK, ()),
-    lint("clippy-disk", f"clippy --locked --manifest-path benches/slow_disk/Cargo.toml {LINT}", CHECK, ("clippy",)),
+    lint("clippy", f"cargo clippy {FEATURES} --all-targets {LINT}", CHECK, ()),
+    lint("clippy-disk", f"cargo clippy --locked --manifest-path benches/slow_disk/Cargo.toml {LINT}", CHECK, ("clippy",)),
     # `cargo install` without options builds this.
-    lint("clippy-default", f"clippy --locked --workspace --lib --bins {LINT}", CHECK, ("clippy-disk",)),
-    replace(lint("rustdoc", "", CHECK, ("clippy-default",)), command="nice -n 19 tests/rustdoc.sh"),
+    lint("clippy-default", f"{WITH_CLIPPY} cargo check --locked --workspace --lib --bins --quiet", CHECK, ("clippy-disk",)),
+    lint("rustdoc", f"{WITH_CLIPPY} tests/rustdoc.sh", CHECK, ("clippy-default",)),
     # The tests without the optional parts of the product.
-    lint("clippy-plain", f"clippy --locked --workspace --features failpoints --all-targets {LINT}", EXTRA, ("rustdoc",)),
+    lint("clippy-plain", f"cargo clippy --locked --workspace --features failpoints --all-targets {LINT}", EXTRA, ("rustdoc",)),
 ]
 
 # The slow suites save more time with an optimised server than its build takes. None of them needs a debug build.

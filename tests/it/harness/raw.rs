@@ -175,7 +175,8 @@ impl RawConnection {
         while self.unread.len() < length {
             assert!(self.fill(), "closed within a body");
         }
-        self.unread.drain(..length).collect()
+        let rest = self.unread.split_off(length);
+        std::mem::replace(&mut self.unread, rest)
     }
 
     fn read_chunks(&mut self) -> Vec<u8> {

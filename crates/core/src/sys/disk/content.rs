@@ -86,9 +86,8 @@ impl Content {
 }
 
 fn put(content: &mut Vec<u8>, offset: usize, bytes: &[u8]) {
-    let end = offset + bytes.len();
-    if content.len() < end {
-        content.resize(end, 0);
-    }
-    content[offset..end].copy_from_slice(bytes);
+    content.resize(content.len().max(offset), 0);
+    let (replacing, appended) = bytes.split_at(bytes.len().min(content.len() - offset));
+    content[offset..][..replacing.len()].copy_from_slice(replacing);
+    content.extend_from_slice(appended);
 }
