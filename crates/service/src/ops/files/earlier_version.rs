@@ -3,6 +3,7 @@
 use super::AccessValues;
 use super::FileAccess;
 use super::FileLayer;
+use super::OpenBucket;
 use super::object_key;
 use crate::ops::Error;
 use crate::ops::OperationContext;
@@ -13,6 +14,7 @@ use crate::ops::object::get;
 use crate::ops::object::readable::ReadableVersion;
 use crate::policy::RequiredPermission;
 use crate::s3::operation::Operation;
+use crate::store::trash::entries::TrashEntry;
 
 impl FileLayer<'_> {
     /// Opens the version with an id from [`Self::versions`].
@@ -34,20 +36,30 @@ impl FileLayer<'_> {
     ) -> Result<T, Error> {
         let bucket = self.open_trash(bucket).await?;
         let (_, entry) = self.restorable_version(&bucket, key, id).await?;
-        let (operation, earlier_key) = (Operation::GetObject, object_key(&entry.name.key)?);
+        let name = ObjectRef { bucket: bucket.name.clone(), key: object_key(key)?, version: None };
+        self.operate(&bucket, Operation::GetObject, key, async |call| {
+            read(call, ReadableVersion::new(call, &name, (bucket.row.clone(), entry.version)).await?).await
+        })
+        .await
+    }
+
+    /// Requires the permission to read an earlier version of the file `key`.
+    pub(super) async fn require_version(
+        &self,
+        bucket: &OpenBucket,
+        key: &str,
+        entry: &TrashEntry,
+    ) -> Result<(), Error> {
+        let operation = Operation::GetObject;
         let values =
             AccessValues { request: self.context.request, access: FileAccess::Object(operation, key) };
         let context = RequestContext { request: &values, operation: operation.name(), ..*self.context };
         let authorizer = Authorizer { service: self.service, context: &context, buckets: &bucket.buckets };
-        let name = ObjectRef { bucket: bucket.name.clone(), key: object_key(key)?, version: None };
         // The file may have been renamed since.
-        for key in [&earlier_key, &name.key] {
-            let permission = RequiredPermission::new(operation.action(), Some(&bucket.name), Some(key));
+        for key in [object_key(&entry.name.key)?, object_key(key)?] {
+            let permission = RequiredPermission::new(operation.action(), Some(&bucket.name), Some(&key));
             authorizer.require_for_version(&permission, &entry.version.record).await?;
         }
-        self.operate(&bucket, operation, key, async |call| {
-            read(call, ReadableVersion::new(call, &name, (bucket.row.clone(), entry.version)).await?).await
-        })
-        .await
+        Ok(())
     }
 }

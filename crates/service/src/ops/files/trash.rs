@@ -358,7 +358,7 @@ impl FileLayer<'_> {
         Ok(versions)
     }
 
-    /// Returns the size of a file that the caller may replace, and one of its earlier versions.
+    /// Returns the size of a file that the caller may replace, and one of its earlier versions that the caller may read.
     pub(super) async fn restorable_version(
         &self,
         bucket: &OpenBucket,
@@ -368,7 +368,9 @@ impl FileLayer<'_> {
         self.require(bucket, FileAccess::Object(Operation::PutObject, key)).await?;
         let (size, versions) = self.history(bucket, key).await?;
         let gone = || Error::with(ErrorCode::NoSuchEntity, "This version does not exist any more.");
-        Ok((size, versions.into_iter().find(|entry| entry.name.id.to_string() == id).ok_or_else(gone)?))
+        let entry = versions.into_iter().find(|entry| entry.name.id.to_string() == id).ok_or_else(gone)?;
+        self.require_version(bucket, key, &entry).await?;
+        Ok((size, entry))
     }
 
     /// Makes an earlier version the content of a file. The present content becomes an earlier version.

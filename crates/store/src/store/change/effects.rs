@@ -247,7 +247,9 @@ impl<'a> KeyChange<'a> {
         // With versioning, a rename does not name its source.
         let (from, is_new) =
             (transition.renamed_from(), self.attempt.is_client_write && !self.cause.is_rename());
-        if (is_new || from.is_some()) && transition.gains_object() && folder_marks::has_marks(key.bucket()) {
+        let may_be_save =
+            (is_new || from.is_some()) && transition.gains_object() && folder_marks::has_marks(key.bucket());
+        if may_be_save && self.author() != Some(Author::Visitor) {
             Box::pin(store.sharing().return_from_backup(self.rows(), (key.bucket, key.key.as_str()), from))
                 .await?;
         }

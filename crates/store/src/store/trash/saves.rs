@@ -17,6 +17,8 @@ use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
 use crate::store::Error;
+use crate::store::authors::Author;
+use crate::store::authors::AuthorRole;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::sharing::is_folder;
 
@@ -41,6 +43,10 @@ impl Trash<'_> {
         let Some(current) = self.store.objects().read_row(keys::current(backup.bucket, saved)).await? else {
             return Ok(None);
         };
+        // A visitor cannot replace a file, so its upload is another one.
+        if AuthorRole::Writer.read(&current.record) == Some(Author::Visitor) {
+            return Ok(None);
+        }
         let mut later = self.last_entries(backup.bucket, saved).await?;
         later.retain(|entry| entry.name.id > arrival.name.id && entry.name.id.kind != TrashKind::Purged);
         let Some((departure, rest)) = later.split_first().filter(|(first, rest)| is_save(first, rest)) else {
