@@ -8,14 +8,16 @@
 - arrival: the latency of another person's GET, and the memory, while a phone uploads N photos and the server reads their dates.
 - gallery: the same, and the phone also waits for the thumbnail of each photo.
 
-The phone stands for another machine, so it runs only on idle processors. It pauses regularly for the GETs of the idle server,
-so that a slow period of the machine affects both latencies.
+The phone stands for another machine, so it has the lowest priority, and computes the digests for its signatures in advance: Linux
+gives even such a process a whole tick now and then, which delays the measuring client. The phone pauses regularly for the GETs of
+the idle server, so that a slow period of the machine affects both latencies.
 Without `--photo`, the photo is noise of 12 megapixels. `arrival` needs disk space for N copies of it.
 """
 
 import argparse
 import concurrent.futures
 import contextlib
+import hashlib
 import json
 import multiprocessing
 import os
@@ -51,7 +53,15 @@ class Person:
         self.client = Client(port, session["access_key"], session["secret_key"], timeout=300)
 
     def send(self, method: str, path: str, body: bytes = b"", **query: str) -> bytes:
-        status, _, reply = self.client.request(method, path, query, body, {"x-amz-security-token": self.session["session_token"]})
+        return self.request(method, path, query, body, {})
+
+    def upload(self, key: str, pieces: list[bytes], sha256: str) -> None:
+        """Writes a file without copying or hashing its content."""
+        headers = {"x-amz-content-sha256": sha256, "content-length": str(sum(map(len, pieces)))}
+        self.request("PUT", f"/{self.session['home']}/{key}", {}, pieces, headers)
+
+    def request(self, method: str, path: str, query: dict[str, str], body: bytes | list[bytes], headers: dict[str, str]) -> bytes:
+        status, _, reply = self.client.request(method, path, query, body, headers | {"x-amz-security-token": self.session["session_token"]})
         if status != 200:
             raise SystemExit(f"{method} {path}: {status} {reply[:300]!r}")
         return bytes(reply)
@@ -183,7 +193,10 @@ def timeline(site: Site, photo: pathlib.Path, count: int) -> dict[str, Any]:
 
 
 def arrival(site: Site, photo: pathlib.Path, count: int, has_gallery: bool = False) -> dict[str, Any]:
-    ann, bob, real = site.person("ann"), site.person("bob"), photo.read_bytes()
+    real = photo.read_bytes()
+    head, rest = real[:2], real[2:]
+    digests = [hashlib.sha256(dated(real, number)).hexdigest() for number in range(count)]
+    ann, bob = site.person("ann"), site.person("bob")
     memory: list[int] = []
     bob.file("PUT", "small", os.urandom(4096))
     may_upload, connections = multiprocessing.Event(), multiprocessing.Semaphore(PHONE_CONNECTIONS)
@@ -195,7 +208,7 @@ def arrival(site: Site, photo: pathlib.Path, count: int, has_gallery: bool = Fal
             send_photo(person, number)
 
     def send_photo(person: Person, number: int) -> None:
-        person.file("PUT", key_of(number), dated(real, number))
+        person.upload(key_of(number), [dated(head, number), rest], digests[number])
         if has_gallery:
             person.thumbnail(key_of(number))
         if number % 100 == 0:
