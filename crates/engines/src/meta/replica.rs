@@ -158,7 +158,7 @@ pub(super) struct ReplicaWorker {
     /// `true` if the replica follows the leader, so that it applies the writes in its queue.
     follows: bool,
     /// `true` from a failure until the sequencer's answer to it.
-    awaits_remedy: bool,
+    needs_remedy: bool,
     /// Time of the next attempt to open the database, if it must be opened.
     reopen_at: Option<Instant>,
     attempts: u32,
@@ -191,7 +191,7 @@ impl ReplicaWorker {
             write,
             last: Commit::default(),
             follows: false,
-            awaits_remedy: false,
+            needs_remedy: false,
             reopen_at: None,
             attempts: 0,
             closing: None,
@@ -225,7 +225,7 @@ impl ReplicaWorker {
     }
 
     fn execute(&mut self, command: ReplicaCommand) {
-        self.awaits_remedy &= !matches!(command, ReplicaCommand::Reopen | ReplicaCommand::Rebuild(_));
+        self.needs_remedy &= !matches!(command, ReplicaCommand::Reopen | ReplicaCommand::Rebuild(_));
         match command {
             ReplicaCommand::Write(written) => self.write(&written),
             ReplicaCommand::Row(key, answer) => {
@@ -234,7 +234,7 @@ impl ReplicaWorker {
                 let _ = answer.send(read);
             }
             // The sequencer sent it before it knew of the failure. An answer could get a database elected that is about to close.
-            _ if self.awaits_remedy => {}
+            _ if self.needs_remedy => {}
             ReplicaCommand::Promise(epoch) => {
                 let path = &self.replica.place.path;
                 match space::with_reserve(&RealDisk, path, || vote::promise(&RealDisk, path, epoch)) {
@@ -297,7 +297,7 @@ impl ReplicaWorker {
 
     /// Reports a failure. The sequencer decides what happens next.
     fn fail(&mut self, error: Error) {
-        (self.follows, self.awaits_remedy) = (false, true);
+        (self.follows, self.needs_remedy) = (false, true);
         let remedy = if error.fault() == ReplicaFault::Damage {
             ReplicaRecovery::Rebuild
         } else {
