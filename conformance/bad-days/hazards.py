@@ -1,6 +1,7 @@
 """Ways back on damaged data, with a wrong clock, and beside another copy of the deployment."""
 
 import datetime
+import json
 import pathlib
 import re
 import shutil
@@ -431,6 +432,21 @@ def appends(_: None) -> None:
         true(older.startswith("photos/replaced/") and ask(place.client(), "GET", f"/{recovered}/{older}")[1] == pieces[0], "the older version")
         place.server.stop()
         place.type("holdall check --deep $VOLUMES")
+
+
+@check("a restore that a failover has interrupted does not go on after the failback")
+def restore_before_failover(_: None) -> None:
+    with scratch() as (folder, ends):
+        first, second = Place(folder / "first", ends), Place(folder / "second", ends)
+        started(first, HOLDALL_TRASH="1d")
+        second.server.start()
+        first.type(f"holdall site add {second.admin_url}; holdall job pause restore")
+        admin = Client(first.server.admin_port, holdall.ACCESS_KEY, holdall.SECRET_KEY)
+        equal(admin.request("POST", "/admin/v1/buckets/photos/restores", None, json.dumps({"to": moment()}).encode())[0], 202)
+        first.await_standby()
+        second.type(f"holdall site promote; holdall site add {first.admin_url}")
+        second.await_standby()
+        true("the other site took over" in first.type("holdall site promote; holdall restore --list --json"), "the end of the restore")
 
 
 if __name__ == "__main__":

@@ -138,7 +138,7 @@ fn preview(
             all.extend(more);
             all.truncate(EXAMPLES_MAX);
         }
-        // Each page repeats the notes on the whole restore.
+        // Pages repeat some notes on the whole restore.
         let own = Vec::from_iter(page.notes.into_iter().filter(|note| !all.notes.contains(note)));
         all.notes.extend(own.into_iter().take(NOTES_MAX.saturating_sub(all.notes.len())));
         all.next = page.next;

@@ -161,6 +161,7 @@ fn promote(remote: &mut AdminClient, options: &RemoteArgs, force: bool) -> anyho
     if let Some(missed) = promotion.missed_seconds {
         text.push(format_args!("The old primary has not handed over. Its writes of the last {missed:.0} seconds may be missing here."));
         text.push("It goes on accepting writes until it reaches this site, so send all clients here.");
+        text.push("If you have revoked access, locked objects or rotated the key there in that time, repeat it here.");
     }
     if remote.get::<Redundancy>("/admin/v1/redundancy").is_ok_and(|redundancy| redundancy.lost > 0) {
         text.push(

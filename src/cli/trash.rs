@@ -63,7 +63,7 @@ enum TrashCommand {
         /// Id of the entry, as the list shows it [default: the last one of the key]
         #[arg(long)]
         id: Option<String>,
-        /// Restore although the links or shares of a newer folder then show the file
+        /// Restore although later links or shares then show the file
         #[arg(long)]
         force: bool,
     },

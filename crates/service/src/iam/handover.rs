@@ -166,6 +166,7 @@ impl HomeTransfer<'_> {
             may_publish: None,
             lineage: Lineage::default(),
             announced: Timestamp::default(),
+            created: Timestamp::default(),
         };
         for _ in 0..ATTEMPTS_MAX {
             let (mut transaction, sharing) = (Transaction::new(), service.store.sharing());

@@ -32,6 +32,7 @@ use crate::base::CredentialSource;
 use crate::base::Lineage;
 use crate::base::Principal;
 use crate::base::Timestamp;
+use crate::recovery::Recovery as _;
 use crate::s3::date;
 use crate::s3::error_code::ErrorCode;
 use crate::store::RowKey;
@@ -362,8 +363,11 @@ impl IamService {
             transaction.expect_unchanged(row, Some(stored.revision));
             share.may_publish =
                 share.may_publish.or(old.may_publish.filter(|_| old.may_change == share.may_change));
-            share.announced = old.announced;
+            (share.announced, share.created) = (old.announced, old.created);
             return Ok(Some(id.clone()));
+        }
+        if !share.is_membership() {
+            self.refuse_during_restore(&share.bucket, &share.key).await?;
         }
         let id = format!("{account}/{recipient}/{}", id::unique("", self.entropy.as_ref()));
         match needs_consent {
@@ -371,6 +375,17 @@ impl IamService {
                 share_offer::require_inbox_room(&offers, share).map(|()| Some(share_offer::offer_id(&id)))
             }
             false => require_room(&known, share).map(|()| Some(id)),
+        }
+    }
+
+    /// Refuses a new link or share whose maker cannot see yet what it will show.
+    pub(super) async fn refuse_during_restore(&self, bucket: &str, key: &str) -> Result<(), Error> {
+        match self.store.restores().is_restoring(bucket, key).await? {
+            true => Err(Error::with(
+                ErrorCode::InvalidRequest,
+                "Earlier files are being restored here. Share it when that has ended.",
+            )),
+            false => Ok(()),
         }
     }
 

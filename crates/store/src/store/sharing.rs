@@ -110,20 +110,43 @@ impl SharedPaths<'_> {
         Ok(row.map(|row| row.record).unwrap_or_default())
     }
 
-    /// Returns whether a file or folder has a link that was created after a time.
-    pub(crate) async fn has_link_since(
+    /// Returns the links and shares of a file or folder that were created at a time or later. The members and the owner of a whole
+    /// bucket are not among them, because they see its history anyway.
+    pub(crate) async fn created_since(
         self,
         bucket: BucketId,
         key: &str,
         time: Timestamp,
-    ) -> Result<bool, Error> {
-        for id in self.get(bucket, key).await?.links {
+    ) -> Result<SharedPath, Error> {
+        let (all, mut later) = (self.get(bucket, key).await?, SharedPath::default());
+        for id in all.links {
             let link = self.store.metadata.get::<ShareLink>(&identity::share_link(&id)).await?;
-            if link.is_some_and(|link| link.record.created > time) {
-                return Ok(true);
+            later.links.extend(link.filter(|link| link.record.created >= time).map(|_| id));
+        }
+        for id in all.shares.into_iter().filter(|_| !key.is_empty()) {
+            let share = self.store.metadata.get::<FileShare>(&files::share(&id)).await?;
+            later.shares.extend(share.filter(|share| share.record.created >= time).map(|_| id));
+        }
+        Ok(later)
+    }
+
+    /// Ends the links and shares that [`Self::created_since`] returns.
+    pub(crate) async fn end_since(self, bucket: BucketId, key: &str, time: Timestamp) -> Result<(), Error> {
+        let mut retry = self.store.commit_retry(&key);
+        loop {
+            retry.next_attempt().await?;
+            let (mut transaction, ending) =
+                (Transaction::new(), self.created_since(bucket, key, time).await?);
+            let remove = |path: &mut SharedPath| {
+                path.links.retain(|id| !ending.links.contains(id));
+                path.shares.retain(|id| !ending.shares.contains(id));
+            };
+            self.edit(&mut transaction, (bucket, key), remove).await?;
+            self.move_rows(&mut transaction, &ending, None).await?;
+            if self.store.try_commit(transaction).await? {
+                return Ok(());
             }
         }
-        Ok(false)
     }
 
     /// Returns the keys with links or shares that begin with `prefix`.
@@ -287,14 +310,14 @@ impl SharedPaths<'_> {
         }
     }
 
-    async fn rebind(
+    /// Gives the rows of these links and shares the key of the heir, and deletes those that it does not take.
+    async fn move_rows(
         self,
         transaction: &mut Transaction,
-        (bucket, from): (BucketId, &str),
+        path: &SharedPath,
         heir: Option<GrantHeir<'_>>,
     ) -> Result<(), Error> {
-        let path = self.take(transaction, bucket, from).await?;
-        let key_for = |id: &str| heir.filter(|heir| heir.takes(&path, id)).map(GrantHeir::key);
+        let key_for = |id: &str| heir.filter(|heir| heir.takes(path, id)).map(GrantHeir::key);
         for id in &path.links {
             let row = identity::share_link(id);
             let Some(link) = self.store.metadata.get::<ShareLink>(&row).await? else { continue };
@@ -313,6 +336,17 @@ impl SharedPaths<'_> {
                 None => transaction.delete(row),
             }
         }
+        Ok(())
+    }
+
+    async fn rebind(
+        self,
+        transaction: &mut Transaction,
+        (bucket, from): (BucketId, &str),
+        heir: Option<GrantHeir<'_>>,
+    ) -> Result<(), Error> {
+        let path = self.take(transaction, bucket, from).await?;
+        self.move_rows(transaction, &path, heir).await?;
         if let Some(heir) = heir.filter(|_| path != SharedPath::default()) {
             let following =
                 |ids: &[String]| Vec::from_iter(ids.iter().filter(|id| heir.takes(&path, id)).cloned());

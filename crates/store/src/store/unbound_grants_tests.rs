@@ -23,6 +23,7 @@ async fn the_first_start_ends_the_shares_that_no_path_lists() {
             may_publish: None,
             lineage: Default::default(),
             announced: Default::default(),
+            created: Default::default(),
         };
         store.put_row(files::share(id), &share).await.unwrap();
     }

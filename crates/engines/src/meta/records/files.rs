@@ -76,13 +76,15 @@ pub struct FileShare {
     pub lineage: Lineage,
     /// Time of its notice for the recipient. Zero if it needs none.
     pub announced: Timestamp,
+    /// Zero if it is from before format 14, or gives the ownership of a home.
+    pub created: Timestamp,
 }
 
 impl Record for FileShare {
-    const FORMAT: u8 = 3;
+    const FORMAT: u8 = 4;
 
     fn added_since(format: u8) -> usize {
-        3 * usize::from(format < 2) + usize::from(format < 3)
+        3 * usize::from(format < 2) + usize::from(format < 3) + usize::from(format < 4)
     }
 }
 

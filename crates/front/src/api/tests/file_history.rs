@@ -64,7 +64,7 @@ impl Person<'_> {
     }
 
     /// Restores the home as its operator does.
-    async fn restore_to(&self, time: Timestamp) -> Result<(), crate::store::Error> {
+    pub(super) async fn restore_to(&self, time: Timestamp) -> Result<(), crate::store::Error> {
         let store = &self.server.fixture.store;
         Box::pin(store.start_restore(BucketName::new(&self.home).unwrap(), time)).await?;
         Box::pin(store.finish_restores()).await

@@ -37,6 +37,7 @@ mod people;
 mod profiles;
 mod quotas;
 mod repeats;
+mod restored_shares;
 mod restrictions;
 mod revocation;
 mod revocation_model;

@@ -224,6 +224,7 @@ impl FileLayer<'_> {
             may_publish,
             lineage,
             announced: self.store().now(),
+            created: self.store().now(),
         };
         let id = self.service.iam().put_share(self.caller, bucket.id(), share, user_id.as_deref()).await?;
         self.context.entry(SHARE, &format!("arn:aws:s3:::{}/{key} {id}", bucket.name)).changed();

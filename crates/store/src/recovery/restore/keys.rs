@@ -25,6 +25,7 @@ use crate::s3::name::ObjectKey;
 use crate::s3::versioning::Versioning;
 use crate::store::Bucket;
 use crate::store::Error;
+use crate::store::sharing::is_folder;
 use crate::store::trash::undo::PastVersion;
 use crate::store::trash::undo::RestoreAction;
 
@@ -90,8 +91,7 @@ impl Restores<'_> {
         after: Option<&str>,
         applies: bool,
     ) -> Result<RestorePage, RecoveryError> {
-        let KeyPage { mut keys, end } = self.keys_after(scope, after).await?;
-        keys.retain(|key, _| end.as_ref().is_none_or(|end| key <= end));
+        let KeyPage { keys, end } = self.keys_after(scope, after).await?;
         let mut page = RestorePage { next: end, ..RestorePage::default() };
         page.counts.keys = keys.len() as u64;
         let changed = keys.into_iter().filter_map(|(key, has_changed)| has_changed.then_some(key));
@@ -116,6 +116,48 @@ impl Restores<'_> {
             }
         }
         Ok(page)
+    }
+
+    /// Returns the earliest time at which a file or folder has lost content that a restore brings back.
+    pub(super) async fn first_removal(
+        self,
+        scope: &RestoreScope,
+        path: &str,
+    ) -> Result<Option<Timestamp>, Error> {
+        if !is_folder(path) {
+            return self.removal_of(scope, path).await;
+        }
+        // One of the two prefixes begins with the other.
+        let inner = RestoreScope { prefix: path.max(&scope.prefix).to_owned(), ..scope.clone() };
+        let (mut first, mut after) = (None, None::<String>);
+        loop {
+            let KeyPage { keys, end } = self.keys_after(&inner, after.as_deref()).await?;
+            for (key, _) in keys.iter().filter(|(key, has_changed)| **has_changed && !is_folder(key)) {
+                first = self.removal_of(scope, key).await?.into_iter().chain(first).min();
+            }
+            after = end;
+            if after.is_none() {
+                return Ok(first);
+            }
+        }
+    }
+
+    /// Returns when the content that a restore brings back to a key was replaced or deleted, or `None` if none returns.
+    async fn removal_of(self, scope: &RestoreScope, key: &str) -> Result<Option<Timestamp>, Error> {
+        let shows_nothing =
+            |action: &RestoreAction| matches!(action, RestoreAction::Delete | RestoreAction::Update(_));
+        if self.actions(scope, key).await?.iter().all(shows_nothing) {
+            return Ok(None);
+        }
+        let later = Some(trash::entries_until(scope.source, key, scope.to));
+        let entries = self.store.trash().scan(trash::entries_of(scope.source, key), later, PAGE).await?;
+        let versions = self.store.objects().all_versions(scope.source, key).await?;
+        let written = versions.iter().chain(entries.iter().map(|entry| &entry.version));
+        let removed = entries.iter().filter(|entry| entry.name.id.kind != TrashKind::Changed);
+        let times = written
+            .map(|version| version.record.head.modified)
+            .chain(removed.chain(entries.get(PAGE - 1)).map(|entry| entry.name.id.at));
+        Ok(Some(times.filter(|time| *time > scope.to).min().unwrap_or(scope.to)))
     }
 
     async fn widens_access(
@@ -158,6 +200,7 @@ impl Restores<'_> {
             .scan(trash::entries_from(source, prefix), behind(trash::entries_of), PAGE)
             .await?;
         page.add(entries.into_iter().map(|entry| (entry.name.key, entry.name.id.at > scope.to)).collect());
+        page.keys.retain(|key, _| page.end.as_ref().is_none_or(|end| key <= end));
         Ok(page)
     }
 

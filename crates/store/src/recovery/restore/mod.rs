@@ -117,6 +117,21 @@ impl Restores<'_> {
         }
     }
 
+    /// Ends the unfinished restores to a time of a site that becomes the primary again. They would undo the other site's changes.
+    pub(in crate::recovery) async fn end_those_of_earlier_term(
+        self,
+        transaction: &mut Transaction,
+    ) -> Result<(), Error> {
+        for (id, task) in self.list().await? {
+            if task.ended.is_none() && matches!(task.source, RestoreSource::History { .. }) {
+                let (ended, error) =
+                    (Some(self.store.clock.now()), Some("the other site took over".to_owned()));
+                transaction.put(recovery::restore(&id), &RestoreTask { ended, error, ..task });
+            }
+        }
+        Ok(())
+    }
+
     /// Does the next part of a restore, and returns its new state. After an error, the same call continues.
     pub async fn advance<P: Throttle>(self, id: &str, throttle: &P) -> Result<Option<RestoreTask>, Error> {
         let Some(row) = self.store.metadata.get::<RestoreTask>(&recovery::restore(id)).await? else {
@@ -163,6 +178,7 @@ impl Restores<'_> {
             to: *to,
             started: Some(task.started),
         };
+        self.end_shares_since_start(&scope, task.started).await?;
         let page = self.page(&scope, task.after.as_deref(), true).await?;
         add_counts(&mut task.counts, page.counts);
         task.failures.extend(page.failures);

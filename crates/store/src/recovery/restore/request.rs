@@ -81,8 +81,6 @@ pub struct CheckedRestore {
     pub notes: Vec<String>,
     /// The source with the settings of that time.
     past: records::Bucket,
-    /// Keys whose links and shares end first.
-    unshared: Vec<String>,
 }
 
 /// The bucket that had a name at a time.
@@ -144,20 +142,16 @@ impl Restores<'_> {
         }
         let target = Arc::new(Bucket { revision: 0, record: target });
         let scope = RestoreScope { source: past.id, target, prefix: prefix.clone(), to: *to, started: None };
-        let shares = self.shares_in(&scope).await?;
-        notes.extend(shares.notes());
-        Ok(CheckedRestore { scope, creates, notes, past, unshared: shares.ending })
+        Ok(CheckedRestore { scope, creates, notes, past })
     }
 
     /// Creates the target or restores its settings, and stores the restore for the job.
     pub async fn start(self, request: &TimeRestore) -> Result<(String, RestoreTask), RecoveryError> {
         self.store.role().check_primary().await?;
-        let CheckedRestore { scope, creates, past, unshared, .. } = self.check(request).await?;
+        let CheckedRestore { scope, creates, past, .. } = self.check(request).await?;
         let target = &scope.target.record;
         self.check_idle(&target.name).await?;
-        for key in &unshared {
-            self.store.sharing().follow_path(target.id, key, None).await?;
-        }
+        self.end_exposing_shares(&scope).await?;
         // Changes of this millisecond would count as earlier ones, and an undo would keep them.
         let started = self.store.clock.now();
         timer::sleep(Duration::from_millis(1)).await;

@@ -88,6 +88,11 @@ impl Sites<'_> {
         };
         let mut transaction = arrival.rebuild(self.store).await?;
         transaction.delete(recovery::site_request());
+        if takeover != Takeover::Resumed
+            && let Err(error) = self.store.restores().end_those_of_earlier_term(&mut transaction).await
+        {
+            tracing::warn!(%error, "the restores cannot be read; cancel those that are unfinished");
+        }
         let (term, primary) = (old.term + 1, self.store.new_bucket_id().0);
         let new = SiteState { role: SiteRole::Primary, term, primary, standby: None, ..old };
         self.change_site(transaction, revision, &new).await?;

@@ -167,7 +167,10 @@ impl Trash<'_> {
         let is_newer = match marker {
             Some(marker) => marker.record.head.modified > than,
             // Only its links show since when a folder without a marker exists.
-            None => self.store.sharing().has_link_since(bucket, folder, than).await?,
+            None => {
+                let later = Timestamp::from_millis(than.as_millis() + 1);
+                !self.store.sharing().created_since(bucket, folder, later).await?.links.is_empty()
+            }
         };
         Ok(is_newer || self.has_changed_hands(bucket, folder, than).await?)
     }

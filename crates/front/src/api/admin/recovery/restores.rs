@@ -27,6 +27,9 @@ impl RecoveryRequest<'_> {
     pub(super) async fn preview_restore(&self) -> Result<HttpResponse, AdminError> {
         let (request, after) = self.restore_request().await?;
         let CheckedRestore { scope, creates, mut notes, .. } = self.store.restores().check(&request).await?;
+        if after.is_none() {
+            notes.extend(self.store.restores().notes_on_shares(&scope).await?);
+        }
         let mut page = self.store.restores().page(&scope, after.as_deref(), false).await?;
         page.failures.truncate(EXAMPLES_MAX);
         if let Some(first) = page.widened.first() {
