@@ -11,6 +11,7 @@ from checks import equal
 from checks import true
 from code_blocks import commands_of
 from others import Minio
+from place import JSON
 from place import Place
 from place import check
 from place import scratch
@@ -442,7 +443,7 @@ def restore_before_failover(_: None) -> None:
         second.server.start()
         first.type(f"holdall site add {second.admin_url}; holdall job pause restore")
         admin = Client(first.server.admin_port, holdall.ACCESS_KEY, holdall.SECRET_KEY)
-        equal(admin.request("POST", "/admin/v1/buckets/photos/restores", None, json.dumps({"to": moment()}).encode())[0], 202)
+        equal(admin.request("POST", "/admin/v1/buckets/photos/restores", None, json.dumps({"to": moment()}).encode(), JSON)[0], 202)
         first.await_standby()
         second.type(f"holdall site promote; holdall site add {first.admin_url}")
         second.await_standby()
