@@ -70,6 +70,24 @@ impl Sequencer {
         }
     }
 
+    /// Lets a replica answer reads in place of a leader that has closed, if it has exactly the acknowledged commits. No election
+    /// can end while most disks are unwritable.
+    pub(super) fn read_until_elected(&self) {
+        if self.opening.is_some() || self.set.leader().is_some() {
+            return;
+        }
+        let is_current = |member: &&ReplicaMember| {
+            matches!(&member.phase, Phase::Opened(position) if position.commit == self.last)
+                && member.voter
+                && member.damage.is_none()
+        };
+        if let Some(database) =
+            self.members.iter().filter(is_current).find_map(|member| member.replica.database())
+        {
+            self.set.lead(Some(database));
+        }
+    }
+
     /// Collects the answers of the voters.
     fn election(&self) -> Election<'_> {
         let voters = self.members.iter().filter(|member| member.voter);

@@ -177,7 +177,7 @@ impl Sequencer {
     /// Elects a leader if there is none, and gives work to the replicas that wait for it.
     pub(super) fn assign_work(&mut self) {
         self.try_elect();
-        let Some(leading) = &self.leading else { return };
+        let Some(leading) = &self.leading else { return self.read_until_elected() };
         let leader = leading.slot;
         let layout = self.layout.clone();
         for member in self.members.iter_mut().filter(|member| member.slot() != leader) {

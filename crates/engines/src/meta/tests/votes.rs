@@ -195,3 +195,26 @@ fn a_replica_that_fails_during_an_election_is_not_elected_before_it_is_opened_ag
     wait_for("commits are taken", || !meta.has_stopped());
     assert_eq!(elections(), before + 1);
 }
+
+#[test]
+fn the_only_replica_that_opens_again_answers_reads() {
+    let places = Places::new("alone", 3);
+    let meta = places.open();
+    write(&meta, 0..3).unwrap();
+    wait_for_all(&meta, 3);
+    let silent = ["alone1", "alone2"].map(|name| Fault::new("before_report", name, Action::Error));
+    let former = std::sync::Arc::downgrade(&meta.set.leader().unwrap());
+    // The first replica fails first, so that it cannot miss its fault.
+    let late = || Action::LateError(Duration::from_millis(300));
+    let faults = [("alone0", Action::Error), ("alone1", late()), ("alone2", late())]
+        .map(|(name, action)| Fault::new("before_write", name, action));
+    write(&meta, 3..4).unwrap_err();
+    wait_for("the leader is closed", || former.strong_count() == 0);
+    wait_for("the first replica answers reads", || {
+        meta.set.leader().is_some_and(|database| database.path == places.path(0))
+    });
+    check(&meta, 0..3);
+    assert!(meta.has_stopped());
+    drop((faults, silent));
+    wait_for_all(&meta, 3);
+}
