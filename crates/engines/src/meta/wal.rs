@@ -10,6 +10,10 @@
 //! by one that begins with the next sequence number; then an earlier crash tore the write, and it was dropped
 //! at that time. If the next log begins with a higher sequence number, the torn write was acknowledged.
 //!
+//! RocksDB replays the logs that it finds. [`check_newest`] notices that the newest one is missing, but nothing notices
+//! the loss of only an older one. `track_and_verify_wals_in_manifest` would, but RocksDB 11.8 then crashes in a process
+//! that opens the database for reading without that option, as earlier releases do.
+//!
 //! Format (RocksDB wiki, "Write Ahead Log File Format"): blocks of 32 KiB. Records do not cross blocks;
 //! longer writes are split into fragments.
 //!
@@ -33,6 +37,9 @@ const FIRST: u8 = 2;
 const MIDDLE: u8 = 3;
 const LAST: u8 = 4;
 
+/// Tag with which the manifest's record of a flush begins. Its value is the number of the first log that the flush does not cover.
+const LOG_NUMBER_TAG: u32 = 2;
+
 /// End of a log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum LogEnd {
@@ -46,13 +53,9 @@ pub(super) enum LogEnd {
 
 /// Fails if acknowledged writes are damaged in a log.
 pub(super) fn check(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
-    let names = match disk.list(database) {
-        Ok(names) => names,
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
-        Err(error) => return Err(Error::io("open", database, &error)),
-    };
-    let number = |name: &String| name.strip_suffix(".log").and_then(|stem| stem.parse::<u64>().ok());
-    let mut logs: Vec<(u64, &String)> = names.iter().filter_map(|name| Some((number(name)?, name))).collect();
+    let names = names_in(disk, database)?;
+    let mut logs: Vec<(u64, &String)> =
+        names.iter().filter_map(|name| Some((log_number(name)?, name))).collect();
     logs.sort_unstable();
     let mut previous = PreviousLogs::default();
     for (_, name) in logs {
@@ -80,11 +83,43 @@ pub(super) fn check(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
     Ok(())
 }
 
+/// Fails if the newest log is missing. It has the writes since the last flush, also after a clean shutdown.
+pub(super) fn check_newest(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
+    // RocksDB reports an unreadable manifest by itself.
+    let Some(manifest) = manifest_of(disk, database).and_then(|path| scan(disk, &path).ok()) else {
+        return Ok(());
+    };
+    let names = names_in(disk, database)?;
+    let is_missing = match names.iter().filter_map(|name| log_number(name)).max() {
+        Some(newest) => newest < manifest.unflushed_log,
+        // The first start writes the options after it has created a log.
+        None => manifest.unflushed_log > 0 || names.iter().any(|name| name.starts_with("OPTIONS-")),
+    };
+    let why = "its newest log (NUMBER.log) is missing, and a start without it would lose acknowledged rows. \
+               If the volume is a pool, mount all of its disks";
+    if is_missing { Err(Error::corrupt(database.display().to_string(), why)) } else { Ok(()) }
+}
+
+fn names_in(disk: &dyn Disk, database: &Path) -> Result<Vec<String>, Error> {
+    match disk.list(database) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Vec::new()),
+        names => names.map_err(|error| Error::io("open", database, &error)),
+    }
+}
+
+fn log_number(name: &str) -> Option<u64> {
+    name.strip_suffix(".log")?.parse().ok()
+}
+
+fn manifest_of(disk: &dyn Disk, database: &Path) -> Option<PathBuf> {
+    let named = read_file(disk, &database.join("CURRENT")).ok()?;
+    Some(database.join(String::from_utf8_lossy(&named).trim_end()))
+}
+
 /// Fails if the manifest is damaged before its end. RocksDB may read such a file forever while it opens the
 /// database.
 pub(super) fn check_manifest(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
-    let Ok(named) = read_file(disk, &database.join("CURRENT")) else { return Ok(()) };
-    let path = database.join(String::from_utf8_lossy(&named).trim_end());
+    let Some(path) = manifest_of(disk, database) else { return Ok(()) };
     let (Ok((LogEnd::Torn(at) | LogEnd::Lost { at, .. }, _)), Ok(bytes)) =
         (log_end(disk, &path), read_file(disk, &path))
     else {
@@ -159,6 +194,8 @@ struct Scan {
     complete: Option<u64>,
     damage: Option<u64>,
     lost: Option<(u64, u64)>,
+    /// Only in a manifest: a log with this number or a higher one has been created.
+    unflushed_log: u64,
 }
 
 /// After damage, a write belongs to this log if its sequence number is at most this much higher than the
@@ -220,6 +257,10 @@ impl Scan {
         if begins && let Some((first, count)) = sequences(payload) {
             self.sequence = first.wrapping_add(u64::from(count));
             self.first.get_or_insert(first);
+        }
+        // RocksDB and postcard have the same variable-length integers.
+        if begins && let Ok((LOG_NUMBER_TAG, number)) = postcard::from_bytes::<(u32, u64)>(payload) {
+            self.unflushed_log = self.unflushed_log.max(number);
         }
         if matches!(kind, FULL | LAST) && self.damage.is_none() {
             self.complete = Some(self.sequence);

@@ -16,6 +16,7 @@ use crate::meta::Options;
 use crate::meta::ReadLevel;
 use crate::meta::ReplicaPlace;
 use crate::meta::Transaction;
+use crate::meta::keys::ColumnFamily;
 use crate::sys::clock::SystemClock;
 use crate::sys::disk::RealDisk;
 use crate::sys::metrics::Metrics;
@@ -225,5 +226,33 @@ fn a_manifest_that_is_damaged_before_its_end_is_refused() {
         let mut damaged = whole.clone();
         damaged[at] ^= 1 << (at % 8);
         assert!(judge(&damaged).is_err(), "byte {at} of {}", whole.len());
+    }
+}
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "damage from outside")]
+fn a_start_without_the_newest_log_is_refused_and_works_when_it_is_back() {
+    for flushes in [0, 2] {
+        let directory = tempfile::tempdir().unwrap();
+        let (path, aside) = (directory.path().join("meta"), directory.path().join("aside"));
+        let meta = open(&path).unwrap();
+        for number in 1..=COMMITS {
+            commit(&meta, number).unwrap();
+            // The other column families keep the earlier logs in use.
+            if number <= flushes {
+                let database = meta.set.leader().unwrap();
+                database.db.flush_cf(database.family(ColumnFamily::Inline).unwrap()).unwrap();
+            }
+        }
+        drop(meta);
+        let mut logs = names_in(&RealDisk, &path).unwrap();
+        logs.retain(|name| log_number(name).is_some());
+        assert_eq!(logs.len(), usize::from(flushes) + 1);
+        let newest = log(&path);
+        std::fs::rename(&newest, &aside).unwrap();
+        let error = open(&path).map(drop).unwrap_err().to_string();
+        assert!(error.contains("newest log"), "{error}");
+        std::fs::rename(&aside, &newest).unwrap();
+        assert_eq!(found(&open(&path).unwrap()), COMMITS);
     }
 }
