@@ -13,6 +13,7 @@ use crate::meta::records::BucketFiles;
 use crate::meta::records::FileShare;
 use crate::meta::records::GrantMove;
 use crate::meta::records::ShareLink;
+use crate::meta::records::SharedAccess;
 use crate::meta::records::SharedPath;
 use crate::s3::operation::Operation;
 use crate::store::Bucket;
@@ -110,18 +111,33 @@ impl SharedPaths<'_> {
         Ok(row.map(|row| row.record).unwrap_or_default())
     }
 
-    /// Returns the links and shares of a file or folder that were created at a time or later. The members and the owner of a whole
-    /// bucket are not among them, because they see its history anyway.
-    pub(crate) async fn created_since(
+    /// Returns the links of a file or folder that were created at a time or later.
+    pub(crate) async fn links_since(
+        self,
+        bucket: BucketId,
+        key: &str,
+        time: Timestamp,
+    ) -> Result<Vec<(String, SharedAccess)>, Error> {
+        let mut later = Vec::new();
+        for id in self.get(bucket, key).await?.links {
+            let link = self.store.metadata.get::<ShareLink>(&identity::share_link(&id)).await?;
+            later
+                .extend(link.filter(|link| link.record.created >= time).map(|link| (id, link.record.access)));
+        }
+        Ok(later)
+    }
+
+    /// Returns the links and shares that show a file or folder, and were created at a time or later. The members and the owner of a
+    /// whole bucket are not among them, because they see its history anyway.
+    pub(crate) async fn readers_since(
         self,
         bucket: BucketId,
         key: &str,
         time: Timestamp,
     ) -> Result<SharedPath, Error> {
         let (all, mut later) = (self.get(bucket, key).await?, SharedPath::default());
-        for id in all.links {
-            let link = self.store.metadata.get::<ShareLink>(&identity::share_link(&id)).await?;
-            later.links.extend(link.filter(|link| link.record.created >= time).map(|_| id));
+        for (id, access) in self.links_since(bucket, key, time).await? {
+            later.links.extend((access == SharedAccess::Read).then_some(id));
         }
         for id in all.shares.into_iter().filter(|_| !key.is_empty()) {
             let share = self.store.metadata.get::<FileShare>(&files::share(&id)).await?;
@@ -130,13 +146,13 @@ impl SharedPaths<'_> {
         Ok(later)
     }
 
-    /// Ends the links and shares that [`Self::created_since`] returns.
+    /// Ends the links and shares that [`Self::readers_since`] returns.
     pub(crate) async fn end_since(self, bucket: BucketId, key: &str, time: Timestamp) -> Result<(), Error> {
         let mut retry = self.store.commit_retry(&key);
         loop {
             retry.next_attempt().await?;
             let (mut transaction, ending) =
-                (Transaction::new(), self.created_since(bucket, key, time).await?);
+                (Transaction::new(), self.readers_since(bucket, key, time).await?);
             let remove = |path: &mut SharedPath| {
                 path.links.retain(|id| !ending.links.contains(id));
                 path.shares.retain(|id| !ending.shares.contains(id));

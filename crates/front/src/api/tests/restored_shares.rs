@@ -168,3 +168,43 @@ async fn a_share_that_a_rename_brings_into_a_running_restore_ends() {
         assert_eq!(person.s3("GET", (&ada.home, "docs/secret"), "").await.0, status);
     }
 }
+
+#[actix_rt::test]
+async fn links_for_uploads_outlast_a_restore() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    ada.save("in/", 0).await;
+    ada.save("in/a", 1).await;
+    let (store, to) = (&server.fixture.store, moment(&server).await);
+    ada.remove("in/a").await;
+    let request = json!({ "bucket": ada.home, "key": "in/", "access": "upload" });
+    let before = server.share(&ada.caller, request.clone()).await;
+    Box::pin(store.start_restore(BucketName::new(&ada.home).unwrap(), to)).await.unwrap();
+    moment(&server).await;
+    let during = server.share(&ada.caller, request).await;
+    Box::pin(store.finish_restores()).await.unwrap();
+    assert_eq!(ada.s3("GET", (&ada.home, "in/a"), "").await.0, 200);
+    assert_eq!([server.visit(&before).await.0, server.visit(&during).await.0], [200; 2]);
+}
+
+#[actix_rt::test]
+async fn a_noncurrent_version_returns_under_a_later_link() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    ada.save("a", 1).await;
+    let enable = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
+    assert_eq!(server.send("PUT", &format!("/{}?versioning", ada.home), &[], enable).await.status, 200);
+    moment(&server).await;
+    ada.save("a", 2).await;
+    let (store, to) = (&server.fixture.store, moment(&server).await);
+    let first = format!("/{}/a?versionId=null", ada.home);
+    assert_eq!(server.send("DELETE", &first, &[], b"").await.status, 204);
+    moment(&server).await;
+    let link = server.share(&ada.caller, json!({ "bucket": ada.home, "key": "", "access": "read" })).await;
+    let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap();
+    let removed = store.trash().last_removed(home.record.id, "a").await.unwrap().unwrap();
+    store.restores().refuse_newer_shared_folder(&home, &removed).await.unwrap();
+    ada.restore_to(to).await.unwrap();
+    assert_eq!(server.send("GET", &first, &[], b"").await.status, 200);
+    assert_eq!(server.visit(&link).await.0, 200);
+}

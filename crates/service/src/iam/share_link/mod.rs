@@ -176,7 +176,9 @@ pub async fn create(
     let token = id::link_token(service.entropy.as_ref());
     let id = id::of_secret(&token);
     let SharedResource { bucket, key, access } = resource;
-    service.refuse_during_restore(&bucket, &key).await?;
+    if access == SharedAccess::Read {
+        service.refuse_during_restore(&bucket, &key).await?;
+    }
     let link = ShareLink {
         token: service.root.master_key.seal(token.as_bytes(), &purpose(&id), service.entropy.as_ref()),
         account: owner.account,

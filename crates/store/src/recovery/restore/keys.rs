@@ -144,8 +144,12 @@ impl Restores<'_> {
 
     /// Returns when the content that a restore brings back to a key was replaced or deleted, or `None` if none returns.
     async fn removal_of(self, scope: &RestoreScope, key: &str) -> Result<Option<Timestamp>, Error> {
-        let shows_nothing =
-            |action: &RestoreAction| matches!(action, RestoreAction::Delete | RestoreAction::Update(_));
+        let now = self.store.objects().all_versions(scope.target.record.id, key).await?;
+        let shows_nothing = |action: &RestoreAction| match action {
+            RestoreAction::Delete | RestoreAction::Update(_) => true,
+            RestoreAction::PutBack(past) => plan::stays_hidden(&past.record, &now),
+            RestoreAction::Copy(_) | RestoreAction::RemoveMarker(_) => false,
+        };
         if self.actions(scope, key).await?.iter().all(shows_nothing) {
             return Ok(None);
         }

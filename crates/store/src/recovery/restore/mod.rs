@@ -180,6 +180,7 @@ impl Restores<'_> {
         };
         self.end_shares_since_start(&scope, task.started).await?;
         let page = self.page(&scope, task.after.as_deref(), true).await?;
+        self.end_shares_since_start(&scope, task.started).await?;
         add_counts(&mut task.counts, page.counts);
         task.failures.extend(page.failures);
         task.after = page.next;

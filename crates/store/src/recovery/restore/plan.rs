@@ -130,6 +130,14 @@ fn make_latest(wanted: &PastVersion, all: &BTreeMap<u128, Object>) -> Vec<Restor
     }
 }
 
+/// Returns whether a version that returns among these shows nothing to those who can read only the latest one.
+pub(super) fn stays_hidden(version: &records::Object, now: &[Object]) -> bool {
+    let own = version.head.version;
+    let mut others = now.iter().map(|other| other.record.head.version);
+    version.head.is_delete_marker
+        || others.any(|other| identity(other) != identity(own) && other.position() > own.position())
+}
+
 /// Returns whether a client would get the same bytes and headers from two versions.
 fn has_same_content(one: &records::Object, other: &records::Object) -> bool {
     let head = |object: &records::Object| (object.head.etag, object.head.size, object.head.is_delete_marker);

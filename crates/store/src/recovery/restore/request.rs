@@ -151,10 +151,10 @@ impl Restores<'_> {
         let CheckedRestore { scope, creates, past, .. } = self.check(request).await?;
         let target = &scope.target.record;
         self.check_idle(&target.name).await?;
-        self.end_exposing_shares(&scope).await?;
         // Changes of this millisecond would count as earlier ones, and an undo would keep them.
         let started = self.store.clock.now();
         timer::sleep(Duration::from_millis(1)).await;
+        self.end_exposing_shares(&scope).await?;
         match creates {
             Some(quota) => self.create_bucket(target.clone(), quota).await?,
             None if request.settings => {

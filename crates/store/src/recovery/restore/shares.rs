@@ -5,6 +5,7 @@
 
 use super::Restores;
 use super::keys::RestoreScope;
+use super::plan;
 use super::refuse;
 use crate::base::BucketId;
 use crate::base::Timestamp;
@@ -101,7 +102,12 @@ impl Restores<'_> {
             // A delete marker can have hidden the version long before it went to the trash.
             Versioning::Enabled | Versioning::Suspended => version.record.head.modified,
         };
-        self.refuse_later_share(entry, last_seen).await?;
+        if !plan::stays_hidden(
+            &version.record,
+            &self.store.objects().all_versions(entry.bucket, &entry.key).await?,
+        ) {
+            self.refuse_later_share(entry, last_seen).await?;
+        }
         if bucket.record.versioning()? == Versioning::Never && self.is_of_current_file(entry).await? {
             return Ok(());
         }
@@ -126,7 +132,7 @@ impl Restores<'_> {
         // Those of another file end with the restore.
         let own = (!self.has_successor(entry).await?).then_some(entry.key.as_str());
         for path in folders_of(&entry.key).chain([""]).chain(own) {
-            if self.store.sharing().created_since(entry.bucket, path, later).await? != SharedPath::default() {
+            if self.store.sharing().readers_since(entry.bucket, path, later).await? != SharedPath::default() {
                 return refuse(format!(
                     "{} has a link or share that may never have shown this content; end that first, or use \
                      `holdall trash restore --force`",
@@ -193,14 +199,14 @@ impl Restores<'_> {
         let later = Timestamp::from_millis(started.as_millis() + 1);
         for key in sharing.keys(bucket, "").await?.iter().filter(|key| concerns(&scope.prefix, key)) {
             let has_moved = sharing.get(bucket, key).await?.moves.iter().any(|last| last.at >= later);
-            let is_new =
-                has_moved || sharing.created_since(bucket, key, later).await? != SharedPath::default();
-            if is_new && self.first_removal(scope, key).await?.is_some() {
+            let since = if has_moved { Timestamp::default() } else { later };
+            // They end even if nothing more returns, because an earlier page can have restored content there.
+            if sharing.readers_since(bucket, key, since).await? != SharedPath::default() {
                 tracing::warn!(
                     key,
-                    "links and shares of this key end, because a restore brings earlier content to it"
+                    "links and shares of this key end, because a restore can bring earlier content to it"
                 );
-                sharing.end_since(bucket, key, if has_moved { Timestamp::default() } else { later }).await?;
+                sharing.end_since(bucket, key, since).await?;
             }
         }
         Ok(())
@@ -232,10 +238,10 @@ impl Restores<'_> {
         key: &str,
     ) -> Result<Option<Timestamp>, RecoveryError> {
         let (sharing, bucket, none) = (self.store.sharing(), scope.target.record.id, SharedPath::default());
-        if sharing.created_since(bucket, key, scope.to).await? == none {
+        if sharing.readers_since(bucket, key, scope.to).await? == none {
             return Ok(None);
         }
         let Some(removed) = self.first_removal(scope, key).await? else { return Ok(None) };
-        Ok((sharing.created_since(bucket, key, removed).await? != none).then_some(removed))
+        Ok((sharing.readers_since(bucket, key, removed).await? != none).then_some(removed))
     }
 }

@@ -169,7 +169,7 @@ impl Trash<'_> {
             // Only its links show since when a folder without a marker exists.
             None => {
                 let later = Timestamp::from_millis(than.as_millis() + 1);
-                !self.store.sharing().created_since(bucket, folder, later).await?.links.is_empty()
+                !self.store.sharing().links_since(bucket, folder, later).await?.is_empty()
             }
         };
         Ok(is_newer || self.has_changed_hands(bucket, folder, than).await?)
