@@ -166,6 +166,11 @@ def colours(_: None) -> None:
         for name in ("p3.jpg", "p3.png", "p3.tif", "p3.heic", "cmyk.jpg", "cmyk.tif"):
             site.shell(f"vips icc_transform a.png {name} {name.split('.')[0]} --input-profile srgb")
             site.expect(name, (569, 320))
+        # A wrong white point changes blue most.
+        site.shell("vips linear a.png blue.png '0 0 0' '40 40 200' --uchar")
+        for name in ("blue.tif", "blue.heic", "blue.avif"):
+            site.shell(f"vips copy blue.png {name}")
+            site.expect(name, (569, 320), (40, 40, 200))
 
 
 @check("photos and films are turned, and lose their location")

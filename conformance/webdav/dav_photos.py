@@ -212,6 +212,18 @@ def galleries(site: Site) -> None:
     true("SEARCH" in ann.sync.send("OPTIONS", "/remote.php/dav").headers["allow"], "the method is announced")
 
 
+@check("the galleries also find photos and films that were stored without a media type")
+def undeclared_types(site: Site) -> None:
+    ann = site.person()
+    ann.s3("PUT", "a.JPG", photo(FILM_DAY))
+    ann.s3("PUT", "declared.jpg", b"text", content_type="text/plain")
+    for name in ("b.avif", "c.mkv", "d.jpg.part"):
+        ann.sync("PUT", name, 201, photo(FILM_DAY))
+    ann.dav("MOVE", "d.jpg.part", 201, to="d.jpg")
+    equal({name: ann.sync.facts(name)["getcontenttype"] for name in search(ann)},
+          {"a.JPG": "image/jpeg", "b.avif": "image/avif", "c.mkv": "video/x-matroska", "d.jpg": "image/jpeg"})
+
+
 @check("neither the timeline nor a gallery shows a subfolder that its reader may not list")
 def unlisted_subfolder(site: Site) -> None:
     ann = site.person()

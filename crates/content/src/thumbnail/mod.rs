@@ -52,18 +52,44 @@ impl ThumbnailSize {
     }
 }
 
-/// Returns whether a name is that of a picture or film of a format that can have a thumbnail.
+/// Extensions of the pictures and films that can have a thumbnail, with their media types. The most frequent ones are first.
+const PICTURE_TYPES: &[(&str, &str)] = &[
+    ("heic", "image/heic"),
+    ("jpg", "image/jpeg"),
+    ("3gp", "video/3gpp"),
+    ("avif", "image/avif"),
+    ("bmp", "image/bmp"),
+    ("gif", "image/gif"),
+    ("heif", "image/heif"),
+    ("jpeg", "image/jpeg"),
+    ("m4v", "video/mp4"),
+    ("mkv", "video/x-matroska"),
+    ("mov", "video/quicktime"),
+    ("mp4", "video/mp4"),
+    ("png", "image/png"),
+    ("tif", "image/tiff"),
+    ("tiff", "image/tiff"),
+    ("webm", "video/webm"),
+    ("webp", "image/webp"),
+];
+
+/// Returns the media type that a table has for the extension of a name.
+pub fn type_by_extension(name: &str, types: &[(&str, &'static str)]) -> Option<&'static str> {
+    let (_, extension) = name.rsplit_once('.')?;
+    types.iter().find(|(known, _)| known.eq_ignore_ascii_case(extension)).map(|(_, media_type)| *media_type)
+}
+
+/// Returns the media type, if a name is that of a picture or film of a format that can have a thumbnail.
+pub fn picture_type(name: &str) -> Option<&'static str> {
+    type_by_extension(name, PICTURE_TYPES)
+}
+
+/// Returns whether a name is that of such a picture or film.
 pub fn is_picture_name(name: &str) -> bool {
-    has_extension(name, &["jpg", "heic", "jpeg", "png", "avif", "bmp", "gif", "heif", "tif", "tiff", "webp"])
-        || is_film_name(name)
+    picture_type(name).is_some()
 }
 
 /// Returns whether a name is that of such a film.
 pub fn is_film_name(name: &str) -> bool {
-    has_extension(name, &["mov", "mp4", "m4v", "mkv", "webm"])
-}
-
-fn has_extension(name: &str, known: &[&str]) -> bool {
-    name.rsplit_once('.')
-        .is_some_and(|(_, extension)| known.iter().any(|known| known.eq_ignore_ascii_case(extension)))
+    picture_type(name).is_some_and(|media_type| media_type.starts_with("video/"))
 }

@@ -59,9 +59,8 @@ impl Converter {
         let side = if size == ThumbnailSize::Small { 640 } else { size.sides().1 };
         let arguments = match self {
             Self::Office => return None,
-            Self::Vips => format!(
-                "thumbnail_source [descriptor=0] .png[compression=0,strip] {side} --size down --export-profile srgb"
-            ),
+            // The second child applies the profile and drops the metadata. `--export-profile` would tint pictures that have no profile.
+            Self::Vips => format!("thumbnail_source [descriptor=0] .png[compression=0] {side} --size down"),
             // ffmpeg seeks only in a file that it has opened by a name. The pixels of a film need not be square.
             Self::Ffmpeg => format!(
                 "-nostdin -v quiet -threads 1 -filter_threads 1 -protocol_whitelist file -format_whitelist mov,matroska \

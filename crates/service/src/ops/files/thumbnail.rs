@@ -43,7 +43,7 @@ use crate::thumbnail::child::Rendering;
 const CACHE_BYTES: u64 = 32 << 20;
 
 /// Part of every tag. A new number makes browsers replace the thumbnails of earlier releases.
-const RENDERING: u8 = 2;
+const RENDERING: u8 = 3;
 
 /// Time after which a bad file is tried again. The server may have another decoder or more memory by then.
 const BAD_FILE_TIME: Duration = Duration::from_secs(7 * 24 * 60 * 60);

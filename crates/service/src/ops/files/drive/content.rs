@@ -39,29 +39,32 @@ use crate::store::Object;
 use crate::store::ObjectReader;
 use crate::store::file_ids::file_id;
 use crate::store::file_tasks::FILE_DATE;
+use crate::thumbnail::picture_type;
+use crate::thumbnail::type_by_extension;
 
-/// Types by the ending of a name. Most clients of a drive send none, and phones choose their viewer by it.
-const TYPES: [(&str, &str); 16] = [
-    ("gif", "image/gif"),
-    ("heic", "image/heic"),
-    ("jpeg", "image/jpeg"),
-    ("jpg", "image/jpeg"),
+/// Media types by extension, beside those of pictures and films.
+const TYPES: &[(&str, &str)] = &[
     ("json", "application/json"),
     ("m4a", "audio/mp4"),
     ("md", "text/markdown"),
-    ("mov", "video/quicktime"),
     ("mp3", "audio/mpeg"),
-    ("mp4", "video/mp4"),
     ("pdf", "application/pdf"),
-    ("png", "image/png"),
     ("txt", "text/plain"),
-    ("webm", "video/webm"),
-    ("webp", "image/webp"),
     ("zip", "application/zip"),
 ];
 
 /// The type of content that nobody knows more about.
 pub const ANY_TYPE: &str = "application/octet-stream";
+
+/// Returns the declared media type of a file, or else that of its extension. Many clients declare none, and phones choose their viewer by it.
+pub(super) fn media_type<'a>(key: &str, declared: Option<&'a str>) -> &'a str {
+    let specific = declared.filter(|declared| ![ANY_TYPE, "binary/octet-stream"].contains(declared));
+    specific
+        .or_else(|| picture_type(key))
+        .or_else(|| type_by_extension(key, TYPES))
+        .or(declared)
+        .unwrap_or(ANY_TYPE)
+}
 
 /// The facts that a client sends with a file.
 #[derive(Default)]
@@ -101,13 +104,7 @@ impl FileContent {
 impl FileDetails {
     /// Returns the attributes of the object. It keeps the properties of the file that it replaces.
     pub(super) fn attributes(self, key: &str, replaced: Option<&Object>) -> NewObjectAttributes {
-        let ending = key.rsplit_once('.').map_or("", |(_, ending)| ending);
-        let guessed = TYPES
-            .iter()
-            .find(|(known, _)| known.eq_ignore_ascii_case(ending))
-            .map_or(ANY_TYPE, |(_, name)| name);
-        let content_type =
-            self.content_type.filter(|sent| sent != ANY_TYPE).unwrap_or_else(|| guessed.to_owned());
+        let content_type = media_type(key, self.content_type.as_deref()).to_owned();
         let kept = replaced
             .iter()
             .flat_map(|old| &old.record.body.user_metadata)

@@ -7,6 +7,7 @@ use super::Drive;
 use super::DriveLocation;
 use super::Occupant;
 use super::PlaceList;
+use super::content::media_type;
 use super::locks;
 use super::mounts::LISTS;
 use super::mounts::Mount;
@@ -107,7 +108,8 @@ impl EntryMaker {
             Some(sum) => Some(format!("SHA1:{}", hex::encode(sum.checksum.value()))),
             None => (head.etag.parts() == 0).then(|| format!("MD5:{}", head.etag)),
         };
-        let (etag, content_type) = (head.etag.to_string(), body.headers.content_type.clone());
+        let (etag, content_type) =
+            (head.etag.to_string(), Some(media_type(key, body.headers.content_type.as_deref()).to_owned()));
         DriveEntry { size: head.size, etag, content_type, checksum, ..self.entry(key, Some(object)) }
     }
 

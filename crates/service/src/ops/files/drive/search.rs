@@ -9,7 +9,7 @@ use super::BucketPath;
 use super::Drive;
 use super::DriveLocation;
 use super::PlaceList;
-use super::content::ANY_TYPE;
+use super::content::media_type;
 use super::entry::DriveEntry;
 use super::listing::DriveListing;
 use super::listing::UndecidedFiles;
@@ -85,13 +85,13 @@ fn date_of(object: &records::Object) -> u64 {
 }
 
 impl FirstResults<'_> {
-    fn wants(&self, object: &records::Object) -> bool {
+    fn wants(&self, key: &str, object: &records::Object) -> bool {
         let date = date_of(object);
         self.last_date.is_none_or(|last| self.search.compare(date, last).is_le())
             && self
                 .search
                 .filter
-                .matches(object.body.headers.content_type.as_deref().unwrap_or(ANY_TYPE), date as i64)
+                .matches(media_type(key, object.body.headers.content_type.as_deref()), date as i64)
     }
 
     /// Keeps one result more than a reply can have, which shows that there are too many.
@@ -177,7 +177,7 @@ impl Drive<'_> {
             }
             for (key, object) in page {
                 files.extend(undecided.pass(&key).0);
-                undecided.0.extend(results.wants(&object.record).then_some((key, object)));
+                undecided.0.extend(results.wants(&key, &object.record).then_some((key, object)));
             }
             if after.is_none() {
                 files.append(&mut undecided.0);

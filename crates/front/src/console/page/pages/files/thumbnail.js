@@ -13,7 +13,7 @@ const [PARALLEL, ATTEMPTS, KEPT, SOURCE_BYTES_MAX] = [4, 5, 1000, 64 << 20];
 export const PASSING = 80;
 
 const PICTURE = /\.(avif|bmp|gif|hei[cf]|jpe?g|png|tiff?|webp)$/i;
-const FILM = /\.(m4v|mkv|mov|mp4|webm)$/i;
+const FILM = /\.(3gp|m4v|mkv|mov|mp4|webm)$/i;
 
 /** Whether to ask for a picture of a file. Some formats need programs that the server may lack. @param {Entry} file */
 export const hasThumbnail = ({ key, size, isDeleted }) => (FILM.test(key) || (PICTURE.test(key) && size <= SOURCE_BYTES_MAX)) && size > 0 && !isDeleted;
