@@ -135,6 +135,16 @@ async function locales(visitor) {
   }
 }
 
+/** In the order of code points, the name that pinyin puts first is on the second page. @param {Visitor} visitor */
+async function longPinyin(visitor) {
+  const person = await visitor.server.person("li");
+  const names = ["阿姨", ...Array.from({ length: 1100 }, (_, index) => `张${index}`)];
+  await visitor.server.fill(person.home, Object.fromEntries(names.map((name) => [name, ""])));
+  const guest = await guestAt(visitor, visitor.server.url, { locale: "zh-CN" });
+  await guest.signInAs(person);
+  await guest.until(async () => assert.deepEqual((await guest.names()).slice(0, 4), names.slice(0, 4)));
+}
+
 /** @param {Visitor} visitor */
 async function phone(visitor) {
   await visitor.sees("Drop files here");
@@ -187,6 +197,7 @@ export const checks = [
   ["the first page is under 300 kB in both languages", isSmall, { person: true }],
   ["a folder is usable after 100 ms of scripts", isQuick, { long: true }],
   ["dates, sizes and the order of names follow the reader", locales],
+  ["a folder of several pages has the order of pinyin", longPinyin],
   ["a phone has its places at the bottom, and no button covers a row", phone, { person: true }],
   ["administrators see team folders by name, and Save only where they changed something", teamNames],
 ];

@@ -28,6 +28,9 @@ export function usage(bytes, quota) {
   return { used: format(bytes), quota: format(quota) };
 }
 
+/** Comparing names as people do takes time, so long lists have the order of the server. */
+export const COMPARED_MAX = 20_000;
+
 /** Returns a comparison of names as the reader's dictionary has them, with 2 before 10. @returns {(a: { name: string }, b: { name: string }) => number} */
 export function byName() {
   const { compare } = new Intl.Collator(locale, { numeric: true });

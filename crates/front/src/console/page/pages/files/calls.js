@@ -1,5 +1,7 @@
 /** The file calls of the server that read. `tasks.js` has those that change. */
 import { call } from '../../client.js';
+import { COMPARED_MAX } from '../../format.js';
+import { language } from '../../text.js';
 import { sorted } from './entries.js';
 import { nameOf } from './listing.js';
 
@@ -42,17 +44,24 @@ export const toEntry = ({ bucket, key, size, date, etag, shared, author }) => ({
 });
 
 /**
- * A page of a folder, in the order of the whole folder. The server knows no languages, so names that fit into one page are sorted here.
+ * A page of a folder, in the order of the whole folder. The server orders names as English does. For other languages, the first page
+ * has the whole folder, unless that is too large to sort here.
  * @param {string} bucket @param {string} folder @param {import('./entries.js').Sort} sort @param {any} after @param {AbortSignal} signal
  * @returns {Promise<Batch>}
  */
 export async function listFolder(bucket, folder, { by, isDescending }, after, signal) {
   // The server reads the whole folder for each page, so all but the first are as large as it allows.
-  const page = after ? { after, limit: 5000 } : {};
-  const reply = await fileCall('list', { bucket, folder, sort: by === 'modified' ? 'date' : by, descending: isDescending, ...page }, signal);
+  const load = (/** @type {any} */ after) =>
+    fileCall('list', { bucket, folder, sort: by === 'modified' ? 'date' : by, descending: isDescending, ...(after && { after, limit: 5000 }) }, signal);
+  const isCollated = by === 'name' && !after;
+  let reply = await load(after);
   const entries = reply.entries.map(toEntry);
+  while (isCollated && language !== 'en' && reply.next && reply.total <= COMPARED_MAX) {
+    reply = await load(reply.next);
+    entries.push(...reply.entries.map(toEntry));
+  }
   const facts = { total: reply.total, bytes: reply.bytes, isPartial: !reply.complete, mayChange: reply.may_change, hasTrash: reply.has_trash };
-  return { entries: by === 'name' && !after && !reply.next ? sorted(entries, { by, isDescending }, true) : entries, next: reply.next ?? undefined, facts };
+  return { entries: isCollated && !reply.next ? sorted(entries, { by, isDescending }, true) : entries, next: reply.next ?? undefined, facts };
 }
 
 /**

@@ -1,6 +1,6 @@
 /** The entries of a list, loaded page by page. */
 import { useEffect, useMemo, useRef, useState } from '../../vendor/preact.js';
-import { byName } from '../../format.js';
+import { byName, COMPARED_MAX } from '../../format.js';
 import { useFileChanges } from '../../places.js';
 
 /** @typedef {import('./listing.js').Entry} Entry */
@@ -106,9 +106,6 @@ export function useListing(source, scope, inputs) {
 }
 
 /** @typedef {{ by: 'name' | 'size' | 'modified', isDescending: boolean }} Sort */
-
-/** Comparing names as people do takes time, so long lists have the order of the server. */
-const COMPARED_MAX = 20_000;
 
 /** Sorts a list that the server has not sorted, folders first. @param {Entry[]} entries @param {Sort} sort @param {boolean} isComplete */
 export function sorted(entries, { by, isDescending }, isComplete) {

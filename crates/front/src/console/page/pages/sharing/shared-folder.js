@@ -1,6 +1,6 @@
 /** The files of a shared folder. Only the rows near the visible part are in the document. */
 import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from '../../vendor/preact.js';
-import { byName, size } from '../../format.js';
+import { byName, COMPARED_MAX, size } from '../../format.js';
 import { t } from '../../text.js';
 import { Empty, Icon } from '../../ui.js';
 import Grid from '../files/grid.js';
@@ -37,9 +37,12 @@ function useEntries(bucket, prefix, onError) {
   return state;
 }
 
-/** Folders first. A list of several pages keeps the order of the server, so that rows stay where they are while it grows. @param {Entry[]} entries */
-function arrange(entries) {
-  const sorted = entries.length < 999 ? entries.toSorted(byName()) : entries;
+/**
+ * Folders first. A list of several pages keeps the order of the server until it is complete, so that its rows move only once.
+ * @param {Entry[]} entries @param {boolean} isComplete
+ */
+function arrange(entries, isComplete) {
+  const sorted = entries.length < 999 || (isComplete && entries.length <= COMPARED_MAX) ? entries.toSorted(byName()) : entries;
   const files = sorted.filter(entry => !entry.isFolder);
   return { files, rows: sorted.filter(entry => entry.isFolder).concat(files) };
 }
@@ -75,7 +78,7 @@ function VisibleRows({ rows, children }) {
  */
 export function SharedFolder({ visit, token, folder, save, onError }) {
   const { entries, isLoading, isComplete } = useEntries(visit.bucket, visit.key + folder, onError);
-  const { rows, files } = useMemo(() => arrange(entries), [entries]);
+  const { rows, files } = useMemo(() => arrange(entries, isComplete), [entries, isComplete]);
   const [shown, setShown] = useState(/** @type {Entry | null} */ (null));
   const addressOf = (/** @type {string} */ path) => `#/s/${[token, ...path.split('/')].map(encodeURIComponent).join('/')}`;
   // Where downloads are counted, there are no thumbnails.
