@@ -176,6 +176,7 @@ impl StartupBanner {
             format!("the volume {volume} is absent: {}: {reason}", path.display())
         });
         self.warnings = absent.chain(shared_file_systems(&opened.roots())).collect();
+        self.warnings.extend(opened.roots().iter().filter_map(|root| fuse_warning(root)));
         self.absent = opened.absent.iter().map(|it| (it.path.clone(), it.reason.clone())).collect();
         self.active = opened.roster.belonging().filter(|member| member.state == VolumeState::Active).count();
         self.copies = config.storage.copies().min(self.active);
@@ -269,6 +270,9 @@ impl fmt::Display for StartupBanner {
         }
         self.write_layout(f)?;
         match self.is_strict {
+            true if self.volumes.iter().any(|(path, _)| machine::is_on_fuse(path)) => {
+                writeln!(f, "  {:<12} strict, as far as FUSE passes syncs on to the disks", "durability")?;
+            }
             true => writeln!(f, "  {:<12} strict: acknowledged writes survive a power cut", "durability")?,
             false => {
                 writeln!(f, "  {:<12} RELAXED: A POWER CUT LOSES THE LAST SECONDS OF WRITES", "durability")?
@@ -344,6 +348,12 @@ fn shared_file_systems(volumes: &[PathBuf]) -> Vec<String> {
         }
     }
     lines
+}
+
+/// Returns a warning for a volume on FUSE. The kernel reports success for a sync that the file system does not implement.
+pub(super) fn fuse_warning(volume: &Path) -> Option<String> {
+    let problem = "is on FUSE, which can ignore the sync of a directory: a power cut can then undo a rename";
+    machine::is_on_fuse(volume).then(|| format!("{} {problem}", volume.display()))
 }
 
 /// Returns an address that a client on this machine can connect to.

@@ -130,6 +130,13 @@ fn examine_place(path: &Path) -> Option<Diagnosis> {
 }
 
 fn examine_file_system(path: &Path, system: &FileSystem) -> Option<Diagnosis> {
+    if let Some(problem) = crate::server::banner::fuse_warning(path) {
+        return Some(Diagnosis::warning(
+            "volumes",
+            problem,
+            "name the disks of the pool as volumes (docs/hardware.md)",
+        ));
+    }
     let path = path.display();
     if system.is_in_memory {
         let problem = format!("{path} is in memory, so a restart of the machine deletes all objects");

@@ -80,7 +80,7 @@ fn read(sources: &Sources, machine: &Machine) -> (Loaded, Vec<String>) {
     let is_own = |(variable, _): &&(String, String)| !variable.starts_with(minio_variables::PREFIX);
     for (variable, text) in sources.environment.iter().filter(is_own) {
         let Some(setting) = SETTINGS.iter().find(|setting| setting.variable == variable) else {
-            loaded.warnings.extend(similar_name(variable));
+            report_unknown(&mut loaded, variable);
             continue;
         };
         if let Some(given) = variable::read(setting, text, &mut loaded.warnings) {
@@ -89,10 +89,11 @@ fn read(sources: &Sources, machine: &Machine) -> (Loaded, Vec<String>) {
                 .extend(apply(&mut loaded, setting, &given, origin).map(|why| format!("{variable}: {why}")));
         }
     }
-    let of_minio = minio_variables::with_file(&sources.environment).unwrap_or_else(|problem| {
-        problems.push(problem);
-        Vec::new()
-    });
+    let of_minio =
+        minio_variables::with_file(&sources.environment, &mut loaded.warnings).unwrap_or_else(|problem| {
+            problems.push(problem);
+            Vec::new()
+        });
     let (targets, left_out) = minio_targets::read(&of_minio, &mut loaded.warnings, &mut problems);
     left_out.into_iter().for_each(|reason| loaded.leave_out(reason));
     // Targets with the same ARN are those of our own settings.
@@ -129,11 +130,17 @@ fn read(sources: &Sources, machine: &Machine) -> (Loaded, Vec<String>) {
     (loaded, problems)
 }
 
-/// Returns a warning about a variable whose name is similar to that of a setting. Other variables are
-/// ignored: build scripts and cluster managers set variables with the same prefix.
-fn similar_name(variable: &str) -> Option<String> {
-    let similar = suggestion::nearest(variable, SETTINGS.iter().map(|setting| setting.variable))?;
-    Some(format!("{variable} is not a setting and is ignored; did you mean {similar}?"))
+/// Reports a variable that is no setting. Only a name that is similar to one gets a warning: commands, build scripts and cluster
+/// managers have variables with the same prefix.
+fn report_unknown(loaded: &mut Loaded, variable: &str) {
+    if let Some(similar) = suggestion::nearest(variable, SETTINGS.iter().map(|setting| setting.variable)) {
+        loaded.warnings.push(format!("{variable} is not a setting and is ignored; did you mean {similar}?"));
+    } else if variable.starts_with("HOLDALL_")
+        && variable != "HOLDALL_CONFIG"
+        && !minio_variables::is_of_service(variable)
+    {
+        loaded.notes.push(format!("{variable} is not a setting of the server"));
+    }
 }
 
 /// Applies a value. Returns an error message if it is not allowed.

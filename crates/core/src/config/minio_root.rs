@@ -120,7 +120,7 @@ pub(super) fn apply(loaded: &mut Loaded, variables: &[(String, String)]) -> Vec<
 
 /// Returns the credentials of the root user, if these variables have both halves.
 pub fn root_credentials(environment: &[(String, String)]) -> Option<(String, Zeroizing<String>)> {
-    let variables = with_file(environment).ok()?;
+    let variables = with_file(environment, &mut Vec::new()).ok()?;
     let [user, password] =
         ROOT.each_ref().map(|half| half.find(&variables, false, &mut Vec::new()).ok().flatten());
     Some((user?.1.to_string(), password?.1))

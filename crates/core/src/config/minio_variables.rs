@@ -197,7 +197,10 @@ pub(super) fn unmet_demands(loaded: &mut Loaded, variables: &[(String, String)])
 }
 
 /// Returns the variables of MinIO, with those in the file that one of them names. As for MinIO, this file need not exist.
-pub(super) fn with_file(environment: &[(String, String)]) -> Result<Vec<(String, String)>, String> {
+pub(super) fn with_file(
+    environment: &[(String, String)],
+    warnings: &mut Vec<String>,
+) -> Result<Vec<(String, String)>, String> {
     let mut variables: Vec<(String, String)> =
         environment.iter().filter(|(name, _)| name.starts_with(PREFIX)).cloned().collect();
     let Some(path) = value(environment, ENVIRONMENT_FILE) else { return Ok(variables) };
@@ -206,9 +209,15 @@ pub(super) fn with_file(environment: &[(String, String)]) -> Result<Vec<(String,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(variables),
         Err(error) => return Err(format!("{ENVIRONMENT_FILE}: {path}: {error}")),
     };
-    for line in text.lines().map(str::trim) {
+    let lines = text.lines().map(str::trim).zip(1..);
+    for (line, number) in lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#')) {
         let line = line.strip_prefix("export ").unwrap_or(line).trim_start();
-        let Some((name, value)) = line.split_once('=').filter(|(name, _)| name.starts_with(PREFIX)) else {
+        let is_variable = |name: &str| name.starts_with(PREFIX) && !name.contains(char::is_whitespace);
+        let Some((name, value)) = line.split_once('=').filter(|(name, _)| is_variable(name)) else {
+            // The line can contain a secret.
+            warnings.push(format!(
+                "line {number} of {path} has no effect: this file takes only {PREFIX}NAME=VALUE"
+            ));
             continue;
         };
         // The root user of this file also overrides files with credentials.

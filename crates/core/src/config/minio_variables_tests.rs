@@ -190,3 +190,16 @@ fn each_variable_without_an_effect_is_named_with_what_to_use() {
     assert!(loaded.warnings.is_empty(), "{:?}", loaded.warnings);
     assert_eq!(load_with(&[("MINIO_BROWSER", "off")]).config.console.address, None);
 }
+
+#[test]
+fn each_line_and_variable_without_effect_is_reported_without_its_value() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("config.env").display().to_string();
+    write(&file, "# MinIO\n\nHOLDALL_MASTER_KEY=secret\nMINIO_REGION: eu\nMINIO_ROOT_USER = me\n");
+    let others = [("HOLDALL_SMTP_HOST", "relay"), ("HOLDALL_SERVICE_HOST", "10.0.0.1")];
+    let loaded = load_with(&[("MINIO_CONFIG_ENV_FILE", &file), others[0], others[1]]);
+    let warning =
+        |number| format!("line {number} of {file} has no effect: this file takes only MINIO_NAME=VALUE");
+    assert_eq!(loaded.warnings, [3, 4, 5].map(warning));
+    assert_eq!(loaded.notes, ["HOLDALL_SMTP_HOST is not a setting of the server"]);
+}

@@ -157,6 +157,12 @@ pub fn file_system_of(path: &Path) -> io::Result<u64> {
     Ok(std::fs::metadata(path)?.dev())
 }
 
+/// Returns whether a path is on a file system in user space (FUSE).
+pub fn is_on_fuse(path: &Path) -> bool {
+    const FUSE_SUPER_MAGIC: u64 = 0x6573_5546;
+    rustix::fs::statfs(path).is_ok_and(|system| system.f_type as u64 == FUSE_SUPER_MAGIC)
+}
+
 /// Returns the device of a path's file system as `MAJOR:MINOR`; `None` if the path cannot be read.
 pub fn device_number(path: &Path) -> Option<String> {
     let device = file_system_of(path).ok()?;
