@@ -133,8 +133,16 @@ has_synced_tables() {
 # The repair queues all blocks. A worker of that queue is idle when none is due.
 has_synced_blocks() {
     garage_has '[.success[][]] | (map(select(.name == "Block repair worker").state) | unique == ["done"])
-        and any((.name | startswith("Block resync")) and .state == "idle" and .persistentErrors == 0)' \
-        ListWorkers '{"node": "self", "body": {}}'
+        and any((.name | startswith("Block resync")) and .state == "idle")' \
+        ListWorkers '{"node": "self", "body": {}}' && lacks_only_absent_blocks
+}
+
+failed_blocks() { garage json-api ListBlockErrors '{"node": "self", "body": null}' | jq --exit-status '.success[] | map(.blockHash)'; }
+
+# An upload that the lost machine did not finish can refer to a block that no machine has. That block fails on all three.
+lacks_only_absent_blocks() {
+    { failed_blocks && garage json-api ListBlockErrors '{"node": "*", "body": null}'; } | jq --exit-status --slurp \
+        '. as [$own, $all] | ($all.success | length) == 3 and all($all.success[]; $own - map(.blockHash) == [])' >/dev/null
 }
 
 join_garage() {
@@ -148,6 +156,8 @@ join_garage() {
         wait_for "a copy of Garage's tables" twice has_synced_tables
         garage repair --yes blocks
         wait_for "a copy of all parts (see garage stats)" twice has_synced_blocks
+        [ "$(failed_blocks)" = '[]' ] || echo "No machine has the blocks in garage block list-errors. An interrupted upload leaves" \
+            "such blocks; holdall check --deep tells whether an object needs them." >&2
     elif [ "$NAME" = m1 ]; then
         wait_for "the creation of the bucket" create_bucket
     fi
