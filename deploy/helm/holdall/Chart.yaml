@@ -3,6 +3,6 @@ name: holdall
 description: S3-compatible object storage
 type: application
 # The chart and the server have the same version.
-version: 0.2.0
-appVersion: 0.2.0
+version: 0.3.0
+appVersion: 0.3.0
 kubeVersion: ">=1.27.0-0"
