@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints docs/performance.md from the results of benches/run.sh: one table for each question.
+"""Prints benches/performance.md from the results of benches/run.sh: one table for each question.
 
     page.py RESULTS
 
@@ -47,8 +47,8 @@ METHOD = f"""\
 - **Ratios** divide Holdall's figure by that of the other server. For the rate, more is better; for CPU, less.
 
 `benches/results/` has every round of every server, with latencies and memory, and the CPU time by layer (`make profile`).
-`holdall bench` measures your own deployment. Other pages have the costs of [shared mode](scale-out.md#when-to-use-it),
-[traces](monitoring.md#traces) and [many keys](hardware.md#number-of-objects)."""
+`holdall bench` measures your own deployment. Other pages have the costs of [shared mode](../docs/guides/scale-out.md#when-to-use-it),
+[traces](../docs/guides/monitoring.md#traces) and [many keys](../docs/guides/hardware.md#number-of-objects)."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -220,7 +220,7 @@ def paragraph(text: str) -> str:
 
 def upload_remarks(folder: pathlib.Path, repeated: list[Row]) -> str:
     """Says what limits large uploads. `repeated` are the same workloads in the run with all servers."""
-    text = "With two connections, MD5 has only two lanes ([hardware.md](hardware.md#cpu))."
+    text = "With two connections, MD5 has only two lanes ([hardware.md](../docs/guides/hardware.md#cpu))."
     text += " Virtual disks limit their rate at times."
     disk = folder / "uploads.disk"
     if disk.exists():
@@ -244,7 +244,7 @@ QUESTIONS = {
     "syncing": ("How fast is it on a slow disk?",
                 "One volume, beside MinIO, on a disk that needs 10 ms for each flush. The target is at least MinIO's rate."),
     "reading": ("How close are reads to a static file server?",
-                "Content in the [read cache](hardware.md#memory), beside nginx. The target for GET is "
+                "Content in the [read cache](../docs/guides/hardware.md#memory), beside nginx. The target for GET is "
                 f"{SMALL_READ_TARGET}x its rate below 64 KiB, and {READ_TARGET}x from there on."),
     "uncached": ("And without the read cache?",
                  "Every request reads its content from the page cache and verifies it. The ratios are to nginx, with the same "
@@ -295,7 +295,7 @@ def shard_sections(folder: pathlib.Path) -> list[str]:
         paragraph(f"With {memory['uploads']} uploads of {memory['size'] >> 20} MiB at once, the memory of the process grew from "
                   f"{memory['idle_mib']:.0f} MiB to a peak of {memory['peak_mib']:.0f} MiB. {memory['completed']:,} uploads were "
                   f"completed, and {sum(memory['errors'].values()):,} failed. The target is a growth within the "
-                  f"[budget](hardware.md#memory) of {memory['budget_mib']} MiB: "
+                  f"[budget](../docs/guides/hardware.md#memory) of {memory['budget_mib']} MiB: "
                   f"{met(growth <= memory['budget_mib'] and memory['completed'] > 0)}."),
     ]
 
@@ -331,7 +331,7 @@ def capacity_sections(folder: pathlib.Path) -> list[str]:
         sections += [
             "## How much fits on the disks?",
             paragraph("Clients write parts of 8 MiB until they get 507, with two parity shards or three copies. The table has the content "
-                      "as a share of the size of the file systems, of their space without the [reserve](limits.md) and the metadata, and "
+                      "as a share of the size of the file systems, of their space without the [reserve](../docs/reference/limits.md) and the metadata, and "
                       "of the best possible use of that space. On small disks, the reserve is a tenth of the size. In the extrapolated rows, "
                       "an unwritten file takes most of each disk, and counts as content at the cost that was measured for the rest. "
                       f"`conformance/drills/capacity.py` measured this on {', '.join(sorted({test['date'] for test in filled}))}."),

@@ -125,7 +125,7 @@ READING = """
 Notes:
 
 - The table contains the CPU time of the server only, in user space and in the kernel. Waiting uses no CPU time, so it is
-  not shown. The load generator runs on the same machine, as in [performance.md](../../docs/performance.md).
+  not shown. The load generator runs on the same machine, as in [performance.md](../../benches/performance.md).
 - A sample counts for the layer of the innermost function that has a layer, including inlined functions. The time of
   general libraries (`core`, `bytes`, `hashbrown`, `serde`, the C library) counts for their caller. Copies, the allocator
   and digests have their own layers. `holdall::meta` is the metadata code of Holdall, and `rocksdb` the database below it.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures Holdall and other object storage servers on this machine, and writes docs/performance.md.
+# Measures Holdall and other object storage servers on this machine, and writes benches/performance.md.
 #
 #   HOLDALL_BIN=target/release/holdall benches/run.sh [--quick] [--peers LIST] [--workloads LIST]
 #                                                     [--only TABLES] [--rounds N] [--duration SPAN] [--settle SPAN]
@@ -34,7 +34,7 @@ duration=10s
 # The slow disk completes two multipart uploads in a second, so --duration does not shorten its windows.
 slow_duration=10s
 settle=2s
-output=$repository/docs/performance.md
+output=$repository/benches/performance.md
 results=$repository/benches/results
 
 while [ $# -gt 0 ]; do

@@ -1,7 +1,7 @@
 # docker compose -f docker/compose.scale-out.yaml up
 #
 # Three servers without volumes. They share their metadata in PostgreSQL, and their part files in a fourth Holdall server, which
-# stands for any S3 endpoint. docs/scale-out.md has more. Everything runs on one machine, so this is an example to try, and for
+# stands for any S3 endpoint. docs/guides/scale-out.md has more. Everything runs on one machine, so this is an example to try, and for
 # tests: with real data, the database and the part store need machines of their own, and copies.
 x-holdall: &holdall
   build:

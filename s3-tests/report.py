@@ -1,4 +1,4 @@
-"""Writes the results of the suite into docs/compatibility.md, or checks that they are there.
+"""Writes the results of the suite into docs/reference/compatibility.md, or checks that they are there.
 
     report.py EXPECTATIONS COLLECTED DOCUMENT [--record]
 

@@ -11,7 +11,7 @@
 #                          the main one is used alone
 #   HOLDALL_S3TESTS_DIR    a checkout of the suite; default: cloned once into the cache
 #   HOLDALL_S3TESTS_URL    where to clone it from, for machines that cannot reach GitHub: a mirror
-#   HOLDALL_RECORD         1 to update docs/compatibility.md; otherwise the run only compares it
+#   HOLDALL_RECORD         1 to update docs/reference/compatibility.md; otherwise the run only compares it
 #   HOLDALL_S3TESTS_KEEP   a directory for results.json, collected.txt and logs (classify.py reads them)
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -143,7 +143,7 @@ fi
 status=0
 some=()
 if [ $# -gt 0 ] || [ -z "$server" ]; then some=(--some); fi
-"$bin/python" report.py expectations.txt "$keep/collected.txt" ../docs/compatibility.md $([ -z "${HOLDALL_RECORD:-}" ] || echo --record) ||
+"$bin/python" report.py expectations.txt "$keep/collected.txt" ../docs/reference/compatibility.md $([ -z "${HOLDALL_RECORD:-}" ] || echo --record) ||
     status=1
 "$bin/python" compare.py expectations.txt "$keep/collected.txt" "$keep/results.json" "${some[@]}" || status=1
 exit "$status"

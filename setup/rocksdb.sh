@@ -5,7 +5,7 @@
 # This script compiles the sources that Cargo.lock names into a cache outside the checkout, in a few large translation
 # units, because most of the time goes into headers and templates that all files share. The name of the archive contains
 # the crate's version, the compiler and the flags. It is only a cache: without it a plain `cargo build` works and takes
-# longer (docs/decisions/rocksdb-build.md).
+# longer (docs/internals/decisions/rocksdb-build.md).
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

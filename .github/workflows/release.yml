@@ -1,4 +1,4 @@
-# Builds, tests, signs and publishes a release from its tag (docs/releases.md).
+# Builds, tests, signs and publishes a release from its tag (docs/internals/releases.md).
 name: release
 
 on:

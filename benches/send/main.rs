@@ -2,7 +2,7 @@
 //!
 //! `cargo bench --bench send` prints the CPU time of the server and of the client for each way and size. Both count, because
 //! a way that saves the server a copy can leave the client with bytes that are no longer in the cache of the processor.
-//! `docs/decisions/http.md` uses the result.
+//! `docs/internals/decisions/http.md` uses the result.
 
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a benchmark stops at the first error")]
 

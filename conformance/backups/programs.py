@@ -1,4 +1,4 @@
-"""Backup programs, with the settings and commands of docs/clients.md, and the data that they save."""
+"""Backup programs, with the settings and commands of docs/start/clients.md, and the data that they save."""
 
 import contextlib
 import hashlib

@@ -1,4 +1,4 @@
-"""A server with TLS, and the bucket and user that docs/clients.md creates for backups."""
+"""A server with TLS, and the bucket and user that docs/start/clients.md creates for backups."""
 
 import json
 import pathlib
@@ -20,8 +20,8 @@ from server import environment
 
 
 def block(name):
-    """Returns the block of docs/clients.md whose first line is a comment with this name."""
-    [commands] = [found.commands for found in blocks_of("clients.md") if found.comment == name]
+    """Returns the block of docs/start/clients.md whose first line is a comment with this name."""
+    [commands] = [found.commands for found in blocks_of("start/clients.md") if found.comment == name]
     return commands
 
 

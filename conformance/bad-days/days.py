@@ -1,4 +1,4 @@
-"""Causes each bad day of docs/backup.md, types the commands of its row, and compares the result with the record of the clients.
+"""Causes each bad day of docs/guides/backup.md, types the commands of its row, and compares the result with the record of the clients.
 
 With the argument `shared`, the deployment has PostgreSQL and a part store. BAD_DAYS selects the rows that contain its text.
 """
@@ -53,7 +53,7 @@ class Day:
         self.ask("PUT", "/photos")
         self.ask("PUT", "/photos", {"policy": ""}, POLICY)
         self.record.fill()
-        self.place.type(commands_of("backup.md", "prepare"))
+        self.place.type(commands_of("guides/backup.md", "prepare"))
 
     def ask(self, method: str, path: str, query: dict[str, str] | None = None, body: bytes = b"") -> bytes:
         """Sends a request of the application."""

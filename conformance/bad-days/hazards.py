@@ -340,7 +340,7 @@ def lost_archive(_: None) -> None:
         new.type("holdall backup restore $BACKUP $VOLUMES")
         new.server.settings |= settings | {"HOLDALL_ARCHIVE_BUCKET": "empty"}
         new.server.start()
-        new.type(commands_of("archive.md", "fill the archive"))
+        new.type(commands_of("guides/archive.md", "fill the archive"))
         until("the new archive", lambda: minio.client().list("empty") == files)
         record.compare(new.client)
         new.check()
@@ -405,7 +405,7 @@ def stolen_server(_: None) -> None:
             ask(thief, "DELETE", f"/backups/{key}")
         new.variables |= {**clock, "FAKETIME": "+59d", "DATE": (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=58)).isoformat()}
         true("--as-of" in new.type("holdall backup list $BACKUP", code=1), "the advice")
-        new.type(commands_of("backup.md", "restore from a locked bucket"))
+        new.type(commands_of("guides/backup.md", "restore from a locked bucket"))
         new.server.start()
         record.compare(new.client)
 

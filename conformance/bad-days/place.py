@@ -1,4 +1,4 @@
-"""A deployment on either engine, and an operator who types the commands of docs/backup.md."""
+"""A deployment on either engine, and an operator who types the commands of docs/guides/backup.md."""
 
 import contextlib
 import glob
@@ -45,7 +45,7 @@ check: Callable[[str], Callable[[Callable[[None], None]], object]] = checks.chec
 
 def commands_of_rows() -> dict[str, list[str]]:
     """Returns the commands in each row of the table of bad days."""
-    page = (ROOT / "docs" / "backup.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/guides/backup.md").read_text(encoding="utf-8")
     rows = re.findall(r"^\| (.+?) \|.*\| (`holdall .+`) \|$", page, re.MULTILINE)
     return {day: [line.strip("`") for line in commands.split("<br>")] for day, commands in rows}
 

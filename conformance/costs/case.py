@@ -1,4 +1,4 @@
-"""One input for a route, and functions that make an input as large as the limits in docs/limits.md allow."""
+"""One input for a route, and functions that make an input as large as the limits in docs/reference/limits.md allow."""
 
 import dataclasses
 import functools

@@ -3,7 +3,7 @@
 
     conformance/drills/capacity.py                  all tests
     conformance/drills/capacity.py --only unequal   those whose name contains the word
-    conformance/drills/capacity.py --record         also writes the results to benches/results and docs/performance.md
+    conformance/drills/capacity.py --record         also writes the results to benches/results and benches/performance.md
 
 The tests need root and 7 GB of free memory. The server keeps a tenth of each disk free, but at most 1 GiB. So equal disks can reach
 their bound as a share of their size only from about 45 GiB on. The small disks are tmpfs, and their bounds apply to the space that
@@ -297,7 +297,7 @@ def record(name: str, figures: Figures) -> None:
     known = json.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
     path.write_text(json.dumps(known | {name: figures}, indent=1) + "\n", encoding="utf-8")
     page = subprocess.run([sys.executable, ROOT / "benches/page.py", results], stdout=subprocess.PIPE, check=True).stdout
-    (ROOT / "docs/performance.md").write_bytes(page)
+    (ROOT / "benches/performance.md").write_bytes(page)
 
 
 def attempt(name: str, parity: int, test: Callable[[Trial], Figures], is_recorded: bool) -> Outcome:
@@ -325,7 +325,7 @@ def main() -> int:
     parser.add_argument("--only", action="append", default=[], metavar="WORD", help="tests whose name contains it")
     parser.add_argument("--megabytes", type=int, default=5600, help="MiB that a test fills on all its disks (default 5600); with less, "
                         "the last part that does not fit counts for more")
-    parser.add_argument("--record", action="store_true", help="write the results to benches/results and docs/performance.md")
+    parser.add_argument("--record", action="store_true", help="write the results to benches/results and benches/performance.md")
     arguments = parser.parse_args()
     tests: list[tuple[str, int, Callable[[Trial], Figures]]] = [
         (disks.name, disks.parity, functools.partial(fill, disks, arguments.megabytes)) for disks in DISKS]

@@ -172,7 +172,7 @@ def crashes(outcomes: list[Outcome]) -> str:
 
 
 def write_report(path: str, outcomes: list[Outcome]) -> None:
-    """Writes docs/durability.md, with a table for each parity."""
+    """Writes conformance/drills/durability.md, with a table for each parity."""
     runs = list(dict.fromkeys(outcome.run for outcome in outcomes))
     origins = [f"All results are from one run: {runs[0]}"] if len(runs) == 1 else [
         f"- Run {number}: {run}" for number, run in enumerate(runs, start=1)]

@@ -67,7 +67,7 @@ class Report(unittest.TestCase):
         self.assertTrue(outcome.line().startswith("FAILED"))
 
     def test_the_page_has_every_recipe_and_no_other_row(self):
-        page = pathlib.Path(__file__).resolve().parents[2] / "docs/durability.md"
+        page = pathlib.Path(__file__).resolve().parents[2] / "conformance/drills/durability.md"
         rows = [line.split("|")[1].strip() for line in page.read_text(encoding="utf-8").splitlines() if line.startswith("| ")]
         expected = [name for parity in torture.PARITIES for name in ["test", *(recipe.name for recipe in RECIPES if recipe.runs_with(parity))]]
         self.assertEqual(rows, expected, "CONTRIBUTING.md says how to write the page again")

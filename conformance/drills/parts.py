@@ -1,4 +1,4 @@
-"""Reader for part files that shares no code with the server. It follows docs/format.md."""
+"""Reader for part files that shares no code with the server. It follows docs/internals/format.md."""
 
 import dataclasses
 import hashlib

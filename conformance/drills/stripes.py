@@ -1,4 +1,4 @@
-"""The erasure code and the layout of shards, without code of the server. It follows docs/format.md."""
+"""The erasure code and the layout of shards, without code of the server. It follows docs/internals/format.md."""
 
 import dataclasses
 import functools

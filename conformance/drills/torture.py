@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Every fault that this machine allows, under load, each ending with a census of bytes.
 
-    conformance/drills/torture.py                       all recipes, with copies and with parity 2; writes docs/durability.md
+    conformance/drills/torture.py                       all recipes, with copies and with parity 2; writes conformance/drills/durability.md
     conformance/drills/torture.py --short               seconds each; writes nothing
     conformance/drills/torture.py --short --all-rounds  with all kills, power cuts and pairs of disks; writes the page
     conformance/drills/torture.py --only frozen         those whose name contains the word; writes nothing
@@ -60,13 +60,13 @@ def options():
     parser.add_argument("--jobs", type=int, help="recipes at once (default 1, so that figures are right; short: 3)")
     parser.add_argument("--list", action="store_true", help="name the recipes")
     parser.add_argument("--clean", action="store_true", help="only remove what killed runs have left")
-    parser.add_argument("--report", metavar="FILE", help="where the table goes (default docs/durability.md when all run)")
+    parser.add_argument("--report", metavar="FILE", help="where the table goes (default conformance/drills/durability.md when all run)")
     arguments = parser.parse_args()
     is_complete = not arguments.only and arguments.parity is None
     if arguments.report and not is_complete:
         parser.error("a report needs all recipes, with and without parity")
     if is_complete and not arguments.report and (arguments.all_rounds or not arguments.short):
-        arguments.report = str(ROOT / "docs/durability.md")
+        arguments.report = str(ROOT / "conformance/drills/durability.md")
     arguments.jobs = arguments.jobs or (3 if arguments.short else 1)
     return arguments
 

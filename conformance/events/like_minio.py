@@ -1,7 +1,7 @@
 """Events as MinIO sends them. A real MinIO and Holdall get the same settings and requests, and their events are compared.
 
 `DIFFERENCES` lists what differs on purpose. Any other difference fails, and so does an entry that no longer applies or that
-docs/events.md lacks.
+docs/guides/events.md lacks.
 """
 
 import collections
@@ -51,7 +51,7 @@ REGION = "eu-west-1"
 ARN = f"arn:minio:sqs:{REGION}:APP:webhook"
 USUAL = ["s3:ObjectCreated:*", "s3:ObjectRemoved:*", "s3:ObjectAccessed:*"]
 
-# A pattern for the names of observations, and the words with which docs/events.md explains the difference.
+# A pattern for the names of observations, and the words with which docs/guides/events.md explains the difference.
 DIFFERENCES = [
     ("put the same tags: events", "Setting the same tags again has no event"),
     ("^plain.*delete of several missing keys: events", "DeleteObjects of a missing key sends `NoOP`"),
@@ -383,8 +383,8 @@ register("replies of the hook", replies)
 
 def differences_are_documented(_: object) -> None:
     """Checks that each intended difference still exists, and that the manual has it."""
-    manual = " ".join((CONFORMANCE.parent / "docs" / "events.md").read_text().split())
-    equal([words for _, words in DIFFERENCES if words not in manual], [], "differences that docs/events.md lacks")
+    manual = " ".join((CONFORMANCE.parent / "docs/guides/events.md").read_text().split())
+    equal([words for _, words in DIFFERENCES if words not in manual], [], "differences that docs/guides/events.md lacks")
     if SIDES:
         equal([pattern for pattern, _ in DIFFERENCES if pattern not in applied], [], "differences that no longer exist")
 

@@ -25,9 +25,9 @@ SITE = {
 
 
 def follow_guide(s3):
-    """Runs the commands of docs/websites.md for the bucket of the check, which exists already."""
+    """Runs the commands of docs/guides/websites.md for the bucket of the check, which exists already."""
     aws = Cli(s3.target).aws
-    page = (pathlib.Path(__file__).parents[2] / "docs" / "websites.md").read_text(encoding="utf-8")
+    page = (pathlib.Path(__file__).parents[2] / "docs/guides/websites.md").read_text(encoding="utf-8")
     commands = re.findall(r"^    aws (.*(?:\n        .*)*)", page, re.MULTILINE)
     equal(len(commands), 5, "commands of the guide")
     index = aws.file("index.html", b"index.html")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures deployments with many people, for docs/crowd.md.
+"""Measures deployments with many people, for benches/crowd.md.
 
     conformance/fleet/crowd.py FOLDER --users 10000,100000              on volumes in this folder
     conformance/fleet/crowd.py FOLDER --users 10000,100000 --postgres   also on PostgreSQL, after a migration of copies

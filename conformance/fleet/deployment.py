@@ -1,4 +1,4 @@
-"""The deployment of docs/three-machines.md, on three containers that run the commands of the page."""
+"""The deployment of docs/guides/three-machines.md, on three containers that run the commands of the page."""
 
 import contextlib
 import http.client
@@ -27,7 +27,7 @@ import server as holdall
 from s3 import Interrupted
 
 FILES = ROOT / "deploy/three-machines"
-PAGE = "three-machines.md"
+PAGE = "guides/three-machines.md"
 EACH, FIRST = "on each machine", "on the first machine"
 CLIENT_ADDRESS = "10.0.0.2"
 # Seconds for a block of the page, or for the return of a machine, on a busy host.

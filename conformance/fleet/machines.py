@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Sets up three machines with the commands of docs/three-machines.md, and breaks each of them under load.
+"""Sets up three machines with the commands of docs/guides/three-machines.md, and breaks each of them under load.
 
     conformance/fleet/machines.py                      every fault on every machine, a new machine, and a recovery
     conformance/fleet/machines.py --short              two faults, on the leader of the database

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks a server under overload, and prints the figures of docs/crowd.md.
+"""Checks a server under overload, and prints the figures of benches/crowd.md.
 
     conformance/fleet/overload.py
 

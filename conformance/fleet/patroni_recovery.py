@@ -1,4 +1,4 @@
-"""The commands of docs/point-in-time.md on the three machines: the pool is lost, and the database goes back in time."""
+"""The commands of docs/guides/point-in-time.md on the three machines: the pool is lost, and the database goes back in time."""
 
 import shlex
 
@@ -23,12 +23,12 @@ SETTINGS = "set -a; . /etc/holdall/secrets.env; HOLDALL_CONFIG=/etc/holdall/hold
 
 def as_root(machine: Machine, title: str, before: str = "") -> str:
     """Runs a block of the page."""
-    return machine.run(VARIABLES + before + commands_of("point-in-time.md", title), PATIENCE)
+    return machine.run(VARIABLES + before + commands_of("guides/point-in-time.md", title), PATIENCE)
 
 
 def as_postgres(machine: Machine, title: str, before: str = "") -> str:
     """Runs a block of the page as the user of the database."""
-    commands = shlex.quote(VARIABLES + before + commands_of("point-in-time.md", title))
+    commands = shlex.quote(VARIABLES + before + commands_of("guides/point-in-time.md", title))
     # A PostgreSQL that the block starts must outlive it.
     return machine.run(f"systemd-run --quiet --scope runuser -u postgres -- bash -e -o pipefail -c {commands}", PATIENCE)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Backs a deployment up and recovers it to a point in time, with the commands of docs/point-in-time.md.
+"""Backs a deployment up and recovers it to a point in time, with the commands of docs/guides/point-in-time.md.
 
     conformance/fleet/recovery.py                     with an intact part store, and with a lost one
     conformance/fleet/recovery.py --only lost-store
@@ -62,7 +62,7 @@ class Operator:
 
     def type(self, title: str) -> None:
         """Runs a block of the page as the user of the database."""
-        run(["bash", "-e", "-o", "pipefail", "-c", commands_of("point-in-time.md", title)], self.variables, UNPRIVILEGED)
+        run(["bash", "-e", "-o", "pipefail", "-c", commands_of("guides/point-in-time.md", title)], self.variables, UNPRIVILEGED)
 
     def note_target(self) -> Objects:
         """Makes the present moment the target, and returns its objects."""
@@ -86,7 +86,7 @@ class Operator:
     def adopt(self) -> Server:
         """Checks that servers refuse the database, adopts it, and starts a server."""
         self.lab.expect_refusal(None, "holdall engines adopt", "holdall serve --trial")
-        commands = 'holdall() { "$0" "$@"; }\n' + commands_of("point-in-time.md", "adopt the database")
+        commands = 'holdall() { "$0" "$@"; }\n' + commands_of("guides/point-in-time.md", "adopt the database")
         run(["bash", "-ec", commands, self.lab.program], self.lab.environment())
         return self.lab.server()
 

@@ -1,4 +1,4 @@
-"""The deployment of docs/three-small-machines.md, on three containers that run the commands of the page."""
+"""The deployment of docs/guides/three-small-machines.md, on three containers that run the commands of the page."""
 
 import concurrent.futures
 import contextlib
@@ -27,7 +27,7 @@ from process import ROOT
 from process import UNAVAILABLE
 from scenario import expect
 
-PAGE = "three-small-machines.md"
+PAGE = "guides/three-small-machines.md"
 GARAGE = "garage=2.2.0"
 # Seconds after which a client tries the next address, as in RFC 8305.
 NEXT_ADDRESS = 0.25

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Sets up three machines with the commands of docs/three-small-machines.md, and breaks each of them under load.
+"""Sets up three machines with the commands of docs/guides/three-small-machines.md, and breaks each of them under load.
 
     conformance/fleet/small_machines.py                      all checks, and every fault on every machine
     conformance/fleet/small_machines.py --only cut --leader

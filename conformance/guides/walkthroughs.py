@@ -28,12 +28,12 @@ from server import free_port
 ROOT_KEY = (holdall.ACCESS_KEY, holdall.SECRET_KEY)
 
 # Pages whose commands another suite types.
-ELSEWHERE = {"docs/clients.md": "backups", "docs/websites.md": "features/website", "docs/testing.md": "temporary/packages",
-             "docs/point-in-time.md": "fleet/recovery.py", "docs/three-machines.md": "fleet/machines.py",
-             "docs/three-small-machines.md": "fleet/small_machines.py"}
+ELSEWHERE = {"docs/start/clients.md": "backups", "docs/guides/websites.md": "features/website", "docs/start/testing.md": "temporary/packages",
+             "docs/guides/point-in-time.md": "fleet/recovery.py", "docs/guides/three-machines.md": "fleet/machines.py",
+             "docs/guides/three-small-machines.md": "fleet/small_machines.py"}
 
 # Pages that use a client only to probe a service of systemd.
-NEED_SYSTEMD = {"docs/install.md", "docs/scale-out.md"}
+NEED_SYSTEMD = {"docs/guides/install.md", "docs/guides/scale-out.md"}
 
 
 def with_cat(guide: Guide, **settings: str) -> None:
@@ -66,14 +66,14 @@ def readme(guide: Guide) -> None:
     true(guide.type("export AWS_ACCESS", "aws s3 mb").endswith(" 4 cat.jpg\n"), "the listing")
 
 
-@walkthrough("docs/admin.md")
+@walkthrough("docs/reference/admin.md")
 def admin(guide: Guide) -> None:
     with_cat(guide)
     equal(len(json.loads(guide.type("curl"))["volumes"]), 2, "the volumes in the status")
     true("500" in guide.type("holdall bucket quota"), "the quota")
 
 
-@walkthrough("docs/backup.md")
+@walkthrough("docs/guides/backup.md")
 def backup(guide: Guide) -> None:
     with_cat(guide)
     key = printed_key(guide.type("holdall user create"))
@@ -86,7 +86,7 @@ def backup(guide: Guide) -> None:
     equal(ask(guide.place.client(), "GET", "/photos/cat.jpg")[1], b"cat", "the restored object")
 
 
-@walkthrough("docs/directories.md")
+@walkthrough("docs/guides/directories.md")
 def directories(guide: Guide) -> None:
     directory = Slapd()
     directory.add_group("staff", directory.add_person("ann"))
@@ -104,14 +104,14 @@ def directories(guide: Guide) -> None:
     true("/openid/files/Design%20team/" in guide.type("aws iam create-group --group-name design"), "the path of the group of a provider")
 
 
-@walkthrough("docs/encryption.md")
+@walkthrough("docs/guides/encryption.md")
 def encryption(guide: Guide) -> None:
     with_cat(guide)
     guide.type("aws s3api put-bucket-encryption")
     equal(ask(guide.place.client(), "PUT", "/photos/new", None, b"new")[0]["x-amz-server-side-encryption"], "AES256", "the encryption")
 
 
-@walkthrough("docs/events.md")
+@walkthrough("docs/guides/events.md")
 def events(guide: Guide) -> None:
     with_cat(guide)
     port = guide.replacements["8080"] = str(free_port())
@@ -124,7 +124,7 @@ def events(guide: Guide) -> None:
     until("the listener", lambda: status(guide, ROOT_KEY, "PUT", "/photos/watched") == 200 and "watched" in watch(), pause=0.5)
 
 
-@walkthrough("docs/identity.md")
+@walkthrough("docs/guides/identity.md")
 def identity(guide: Guide) -> None:
     with_cat(guide)
     equal(status(guide, printed_key(guide.type("export AWS_ENDPOINT_URL")), "PUT", "/pics"), 200, "a bucket of the new user")
@@ -138,7 +138,7 @@ def identity(guide: Guide) -> None:
     true(json.loads(guide.type("aws iam create-open-id"))["OpenIDConnectProviderArn"] in guide.text('{"Version'), "the trusted provider")
 
 
-@walkthrough("docs/mc.md")
+@walkthrough("docs/reference/mc.md")
 def init_container(guide: Guide) -> None:
     guide.server.settings["HOLDALL_BLOCK_PUBLIC_ACCESS"] = "false"  # as the page says
     guide.server.start()
@@ -150,7 +150,7 @@ def init_container(guide: Guide) -> None:
     equal(http("GET", f"http://127.0.0.1:{guide.server.port}/photos/cat.jpg")[2], b"cat", "an anonymous download")
 
 
-@walkthrough("docs/monitoring.md")
+@walkthrough("docs/guides/monitoring.md")
 def traces(guide: Guide) -> None:
     with_cat(guide)
     outputs = [guide.in_background(line) for line in guide.text("holdall trace").splitlines()]
@@ -162,7 +162,7 @@ def traces(guide: Guide) -> None:
     true(not any("cat.jpg" in output() for output in outputs), "only errors are traced")
 
 
-@walkthrough("docs/replication.md")
+@walkthrough("docs/guides/replication.md")
 def replication(guide: Guide) -> None:
     guide.replacements |= {port: str(free_port()) for port in ("9100", "9101")}
     start = guide.text("export HOLDALL_ACCESS_KEY")
@@ -176,7 +176,7 @@ def replication(guide: Guide) -> None:
     until("both copies", lambda: "second" in guide.run(f"{one} ls photos") and "first" in guide.run(f"{two} ls photos"))
 
 
-@walkthrough("docs/reports.md")
+@walkthrough("docs/guides/reports.md")
 def reports(guide: Guide) -> None:
     with_cat(guide, HOLDALL_ACCESS_LOG_INTERVAL="1s")
     guide.type("aws s3 mb", "aws s3api put-bucket-logging", "aws s3api put-bucket-inventory")
@@ -190,7 +190,7 @@ def reports(guide: Guide) -> None:
     until("the inventory", lambda: b'"photos","cat.jpg","3"' in gzip.decompress(content(r"inventory/.*\.csv\.gz")))
 
 
-@walkthrough("docs/sharing.md")
+@walkthrough("docs/guides/sharing.md")
 def links(guide: Guide) -> None:
     with_cat(guide)
     link = call(guide.place, ROOT_KEY, "POST", "share-links", {"bucket": "photos", "key": "cat.jpg", "access": "read"})

@@ -1,7 +1,7 @@
 """Runs the commands of commands.txt with `mc` on Holdall and on MinIO, and compares exit code, output, buckets and local files.
 
 Each command must do the same on both, or be refused with a reason and change nothing, or have a remark that says how it differs. The
-results are the table in docs/mc.md. `MC_ONLY` is a regular expression that selects lines, and prints their results on standard error.
+results are the table in docs/reference/mc.md. `MC_ONLY` is a regular expression that selects lines, and prints their results on standard error.
 """
 
 import base64
@@ -391,5 +391,5 @@ def table(comparison: Comparison) -> None:
 check("every command and option of mc --help has a case")(coverage)
 for each in range(PARTS):
     check(f"commands do the same as on MinIO, or are refused with a reason: part {each + 1}")(functools.partial(effects, part=each))
-check("docs/mc.md has the table of the results")(table)
+check("docs/reference/mc.md has the table of the results")(table)
 main("minio-client/commands", Comparison())

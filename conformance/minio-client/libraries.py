@@ -1,6 +1,6 @@
 """Runs every call of minio-go and minio-py on Holdall and on MinIO, and compares results and buckets.
 
-The calls that do not behave as on MinIO are the tables in docs/mc.md. A method of a client without a case fails the check.
+The calls that do not behave as on MinIO are the tables in docs/reference/mc.md. A method of a client without a case fails the check.
 """
 
 import functools
@@ -126,6 +126,6 @@ def go(_: None) -> None:
     compare("minio-go", set(listed["methods"]), [(name, kind, functools.partial(run, name)) for name, kind in listed["cases"].items()])
 
 
-check("every call of minio-py does the same as on MinIO, or is in docs/mc.md")(python)
-check("every call of minio-go does the same as on MinIO, or is in docs/mc.md")(go)
+check("every call of minio-py does the same as on MinIO, or is in docs/reference/mc.md")(python)
+check("every call of minio-go does the same as on MinIO, or is in docs/reference/mc.md")(go)
 main("minio-client/libraries", None)

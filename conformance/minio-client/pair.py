@@ -27,7 +27,7 @@ import server as holdall
 from s3 import Client
 from s3 import without_namespace
 
-DOCUMENT = CONFORMANCE.parent / "docs" / "mc.md"
+DOCUMENT = CONFORMANCE.parent / "docs/reference/mc.md"
 
 # Objects of a new bucket.
 OBJECTS = {"a.txt": b"one\ntwo\nthree\n", "dir/b.csv": b"name,size\nann,1\nbob,2\n", "dir/sub/c.json": b'{"name":"ann"}\n'}
@@ -237,7 +237,7 @@ def start() -> tuple[Side, Side]:
 
 
 def compare_with_document(name: str, table: list[str]) -> None:
-    """Checks that docs/mc.md has this table between its marks. With WRITE_TABLES=1, writes it there."""
+    """Checks that docs/reference/mc.md has this table between its marks. With WRITE_TABLES=1, writes it there."""
     begin, end = f"<!-- generated: {name} -->\n", f"<!-- end: {name} -->\n"
     before, _, rest = DOCUMENT.read_text().partition(begin)
     old, _, after = rest.partition(end)
@@ -245,4 +245,4 @@ def compare_with_document(name: str, table: list[str]) -> None:
         DOCUMENT.write_text(before + begin + "\n" + "\n".join(table) + "\n\n" + end + after)
     elif old.strip().splitlines() != table:
         changed = sorted(set(old.strip().splitlines()) ^ set(table))
-        raise AssertionError("docs/mc.md has another table; WRITE_TABLES=1 writes this one:\n" + "\n".join(changed))
+        raise AssertionError("docs/reference/mc.md has another table; WRITE_TABLES=1 writes this one:\n" + "\n".join(changed))

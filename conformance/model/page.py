@@ -1,4 +1,4 @@
-"""The tables of docs/compatibility.md that come from AWS's model of S3 and from the answers of the server."""
+"""The tables of docs/reference/compatibility.md that come from AWS's model of S3 and from the answers of the server."""
 
 import os
 import pathlib
@@ -7,7 +7,7 @@ import botocore
 import expectations
 from model import listed
 
-PAGE = pathlib.Path(__file__).parents[2] / "docs" / "compatibility.md"
+PAGE = pathlib.Path(__file__).parents[2] / "docs/reference/compatibility.md"
 BEGIN = "<!-- Written by conformance/model/page.py; the suite `model` checks it, HOLDALL_RECORD=1 writes it again. -->\n"
 END = "<!-- End of the generated part. -->\n"
 

@@ -243,7 +243,7 @@ def replies(world):
     report(problems)
 
 
-@check("docs/compatibility.md has what these checks have found")
+@check("docs/reference/compatibility.md has what these checks have found")
 def documentation(world):
     debug_build(world)
     page.check(world)

@@ -46,7 +46,7 @@ class Other:
         return {"HOME": str(self.folder)}
 
     def key_for_copies(self) -> str:
-        """Creates an access key with exactly the permissions that docs/replication.md lists, and returns its id."""
+        """Creates an access key with exactly the permissions that docs/guides/replication.md lists, and returns its id."""
         raise NotImplementedError
 
     def __enter__(self) -> Self:

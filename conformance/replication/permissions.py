@@ -1,9 +1,9 @@
-"""The permissions that docs/replication.md lists for the key of a target. The tests give the key no others."""
+"""The permissions that docs/guides/replication.md lists for the key of a target. The tests give the key no others."""
 
 import pathlib
 import re
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/replication.md"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/replication.md"
 MAKERS = ("Holdall", "MinIO", "AWS", "Ceph")
 ACCESS_KEY = "COPIERKEY"
 

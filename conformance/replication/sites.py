@@ -134,7 +134,7 @@ class Site:
         return str(added["targets"][0]["id"])
 
     def key_for_copies(self) -> str:
-        """Creates an access key with exactly the permissions that docs/replication.md lists, and returns its id."""
+        """Creates an access key with exactly the permissions that docs/guides/replication.md lists, and returns its id."""
         policy = {"Version": "2012-10-17", "Statement": [permissions.statement("Holdall")]}
         (self.data.parent / "policy.json").write_text(json.dumps(policy))
         (self.data.parent / "setup.toml").write_text(SETUP)

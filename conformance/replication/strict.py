@@ -1,6 +1,6 @@
 """A small S3 server that refuses what AWS refuses. It has the bucket `photos` in memory, with versioning and object lock.
 
-The key for copies has the permissions of docs/replication.md, and each request needs those that AWS documents for it.
+The key for copies has the permissions of docs/guides/replication.md, and each request needs those that AWS documents for it.
 """
 
 import base64
@@ -360,7 +360,7 @@ class Strict:
         self.server.server_close()
 
     def key_for_copies(self) -> str:
-        """Returns the access key with the permissions of docs/replication.md."""
+        """Returns the access key with the permissions of docs/guides/replication.md."""
         return permissions.ACCESS_KEY
 
     def _answer(self, handler: http.server.BaseHTTPRequestHandler) -> None:

@@ -107,7 +107,7 @@ def bytes_on_disk(folder: Path) -> int:
 
 
 def example(name: str) -> str:
-    """Returns the block of docs/testing.md whose first line is a comment with this file name."""
-    page = (ROOT / "docs" / "testing.md").read_text(encoding="utf-8")
+    """Returns the block of docs/start/testing.md whose first line is a comment with this file name."""
+    page = (ROOT / "docs/start/testing.md").read_text(encoding="utf-8")
     [block] = re.findall(rf"^    (?:#|//) {re.escape(name)}\n((?:    .*\n|\n)+)", page, re.MULTILINE)
     return textwrap.dedent(block)

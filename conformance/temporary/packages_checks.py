@@ -1,4 +1,4 @@
-"""Installs the wheel and the npm package as users do, and runs the examples of docs/testing.md.
+"""Installs the wheel and the npm package as users do, and runs the examples of docs/start/testing.md.
 
 The packages are those in the folder HOLDALL_PACKAGES. Without it, they are built around the server under test.
 """

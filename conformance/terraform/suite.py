@@ -210,9 +210,9 @@ def refused(world):
     equal(world.left(), [], "what is left")
 
 
-@check("the examples in docs/terraform.md, with the state in a bucket")
+@check("the examples in docs/guides/terraform.md, with the state in a bucket")
 def documented(world):
-    page = (HERE.parent.parent / "docs/terraform.md").read_text()
+    page = (HERE.parent.parent / "docs/guides/terraform.md").read_text()
     examples = re.findall(r"^    terraform \{\n(?:    .*\n|\n)+", page, re.MULTILINE)
     equal(len(examples), 2, "number of examples")
     terraform = Terraform(world.gateway, world.prefix)

@@ -180,7 +180,7 @@ class Chart(unittest.TestCase):
         self.assertEqual(rule["spec"], yaml.safe_load((ROOT / "deploy/monitoring/alerts.yml").read_text()))
 
     def test_variables_and_version_are_those_of_the_server(self):
-        settings = (ROOT / "docs/settings.md").read_text()
+        settings = (ROOT / "docs/reference/settings.md").read_text()
         files = [path for path in CHART.rglob("*") if path.is_file()]
         names = {name for path in files for name in re.findall(r"HOLDALL_[A-Z_]+", path.read_text())}
         self.assertIn("HOLDALL_ACCESS_KEY", names)

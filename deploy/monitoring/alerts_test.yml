@@ -67,7 +67,7 @@ tests:
           - exp_labels: {severity: critical, job: holdall, instance: "a:9001"}
             exp_annotations:
               summary: a:9001 does not answer
-              runbook: docs/alerts.md#holdalldown
+              runbook: docs/reference/alerts.md#holdalldown
       - alertname: HoldallNoServer
         eval_time: 12m
 
@@ -85,7 +85,7 @@ tests:
           - exp_labels: {severity: critical}
             exp_annotations:
               summary: Prometheus finds no Holdall server
-              runbook: docs/alerts.md#holdallnoserver
+              runbook: docs/reference/alerts.md#holdallnoserver
 
   - name: an upgrade with two starts, and a server that crashes again and again
     interval: 1m
@@ -101,7 +101,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "b:9001"}
             exp_annotations:
               summary: b:9001 started 3 times in an hour
-              runbook: docs/alerts.md#holdallrestarts
+              runbook: docs/reference/alerts.md#holdallrestarts
 
   - name: a request has hit a defect
     interval: 1m
@@ -117,7 +117,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001"}
             exp_annotations:
               summary: a:9001 has hit a defect
-              runbook: docs/alerts.md#holdalldefect
+              runbook: docs/reference/alerts.md#holdalldefect
       - alertname: HoldallDefect
         eval_time: 90m
 
@@ -135,7 +135,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001"}
             exp_annotations:
               summary: a:9001 is degraded
-              runbook: docs/alerts.md#holdalldegraded
+              runbook: docs/reference/alerts.md#holdalldegraded
       - alertname: HoldallDegraded
         eval_time: 80m
 
@@ -169,7 +169,7 @@ tests:
           - exp_labels: {severity: critical, job: holdall, instance: "error:9001"}
             exp_annotations:
               summary: error:9001 answers 10% of all requests with an error of the server
-              runbook: docs/alerts.md#holdallerrors
+              runbook: docs/reference/alerts.md#holdallerrors
 
   # 100 requests a minute. Downloads may take long.
   - name: a slow server and a fast one
@@ -208,7 +208,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "slow:9001"}
             exp_annotations:
               summary: slow:9001 takes 4.6s for requests without content
-              runbook: docs/alerts.md#holdallslowrequests
+              runbook: docs/reference/alerts.md#holdallslowrequests
       - alertname: HoldallSlowCommits
         eval_time: 14m
       - alertname: HoldallSlowCommits
@@ -217,7 +217,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "slow:9001"}
             exp_annotations:
               summary: slow:9001 takes 950ms to sync a write of metadata
-              runbook: docs/alerts.md#holdallslowcommits
+              runbook: docs/reference/alerts.md#holdallslowcommits
 
   - name: all copies of three blobs are gone
     interval: 1m
@@ -236,7 +236,7 @@ tests:
           - exp_labels: {severity: critical, job: holdall, instance: "a:9001"}
             exp_annotations:
               summary: a:9001 has neither a good copy nor enough shards of 3 blobs
-              runbook: docs/alerts.md#holdalldatawithoutgoodcopy
+              runbook: docs/reference/alerts.md#holdalldatawithoutgoodcopy
 
   # The server removes the series of the old health. Without that, Prometheus shows it for five minutes more.
   - name: a failed volume, which is probed again and again, and a slow one
@@ -259,7 +259,7 @@ tests:
           - exp_labels: {severity: critical, job: holdall, instance: "a:9001", volume: v1, path: /disk1}
             exp_annotations:
               summary: The volume /disk1 of a:9001 cannot be used
-              runbook: docs/alerts.md#holdallvolumenothealthy
+              runbook: docs/reference/alerts.md#holdallvolumenothealthy
 
   - name: a server that has lost its last spare volume, one that has one left, and one with a single volume
     interval: 1m
@@ -279,7 +279,7 @@ tests:
           - exp_labels: {severity: critical, job: holdall, instance: "a:9001", of: metadata}
             exp_annotations:
               summary: The metadata of a:9001 cannot lose another volume
-              runbook: docs/alerts.md#holdallnovolumemayfail
+              runbook: docs/reference/alerts.md#holdallnovolumemayfail
 
   - name: a higher parity that nobody has applied, and one that the job is applying
     interval: 1m
@@ -301,7 +301,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001"}
             exp_annotations:
               summary: 40 blobs of a:9001 have a lower parity than the settings ask for
-              runbook: docs/alerts.md#holdallparitytoolow
+              runbook: docs/reference/alerts.md#holdallparitytoolow
 
   # Both servers lose a disk after ten minutes. The first one repairs; the second one has no volume for the copies.
   - name: a repair that goes on, and one that does not
@@ -323,7 +323,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "b:9001"}
             exp_annotations:
               summary: 10000 blobs of b:9001 or more wait for repair, and the number does not fall
-              runbook: docs/alerts.md#holdallrepairmakesnoprogress
+              runbook: docs/reference/alerts.md#holdallrepairmakesnoprogress
 
   - name: a read has found a damaged copy
     interval: 1m
@@ -339,7 +339,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001"}
             exp_annotations:
               summary: a:9001 has found damaged or missing copies or shards
-              runbook: docs/alerts.md#holdalldamagedcopies
+              runbook: docs/reference/alerts.md#holdalldamagedcopies
       - alertname: HoldallDamagedCopies
         eval_time: 90m
 
@@ -359,7 +359,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001"}
             exp_annotations:
               summary: Writes to a:9001 go on without a slow or failing volume
-              runbook: docs/alerts.md#holdallwritesmisscopies
+              runbook: docs/reference/alerts.md#holdallwritesmisscopies
 
   - name: a scrub of ten days and one of fifteen days ago
     interval: 1m
@@ -379,7 +379,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", of: age_seconds}
             exp_annotations:
               summary: a:9001 last verified all copies 15d 0h 0m 0s ago
-              runbook: docs/alerts.md#holdallscrubtooold
+              runbook: docs/reference/alerts.md#holdallscrubtooold
 
   # 10 TB each: full, 10 % free, 30 % free and full in two days, 30 % free and steady. And a full disk of 2 GB.
   - name: disks with little room
@@ -414,11 +414,11 @@ tests:
           - exp_labels: {severity: critical, job: holdall, instance: "a:9001", volume: v1, path: /full}
             exp_annotations:
               summary: The disk of /full on a:9001 is full
-              runbook: docs/alerts.md#holdalldiskfull
+              runbook: docs/reference/alerts.md#holdalldiskfull
           - exp_labels: {severity: critical, job: holdall, instance: "a:9001", volume: v5, path: /small}
             exp_annotations:
               summary: The disk of /small on a:9001 is full
-              runbook: docs/alerts.md#holdalldiskfull
+              runbook: docs/reference/alerts.md#holdalldiskfull
       - alertname: HoldallDiskNearlyFull
         eval_time: 50m
       - alertname: HoldallDiskNearlyFull
@@ -427,19 +427,19 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", volume: v1, path: /full}
             exp_annotations:
               summary: The disk of /full on a:9001 has 0.011% left, or is full in four days
-              runbook: docs/alerts.md#holdalldisknearlyfull
+              runbook: docs/reference/alerts.md#holdalldisknearlyfull
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", volume: v2, path: /nearly}
             exp_annotations:
               summary: The disk of /nearly on a:9001 has 10% left, or is full in four days
-              runbook: docs/alerts.md#holdalldisknearlyfull
+              runbook: docs/reference/alerts.md#holdalldisknearlyfull
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", volume: v3, path: /soon}
             exp_annotations:
               summary: The disk of /soon on a:9001 has 27% left, or is full in four days
-              runbook: docs/alerts.md#holdalldisknearlyfull
+              runbook: docs/reference/alerts.md#holdalldisknearlyfull
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", volume: v5, path: /small}
             exp_annotations:
               summary: The disk of /small on a:9001 has 10% left, or is full in four days
-              runbook: docs/alerts.md#holdalldisknearlyfull
+              runbook: docs/reference/alerts.md#holdalldisknearlyfull
 
   - name: a job that fails again and again, one that failed once, and one that is paused
     interval: 1m
@@ -459,7 +459,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", exported_job: archive, state: failed}
             exp_annotations:
               summary: The job archive of a:9001 fails
-              runbook: docs/alerts.md#holdalljobfailed
+              runbook: docs/reference/alerts.md#holdalljobfailed
 
   - name: events are dropped
     interval: 1m
@@ -475,7 +475,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001"}
             exp_annotations:
               summary: a:9001 has dropped events, because their target is away
-              runbook: docs/alerts.md#holdalleventsdropped
+              runbook: docs/reference/alerts.md#holdalleventsdropped
 
   - name: a target of events that is away
     interval: 1m
@@ -493,7 +493,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", target: old}
             exp_annotations:
               summary: Events wait for old since 2h 0m 0s
-              runbook: docs/alerts.md#holdalleventswait
+              runbook: docs/reference/alerts.md#holdalleventswait
 
   - name: a late backup and a standby that is away
     interval: 1m
@@ -513,14 +513,14 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", target: /scheduled}
             exp_annotations:
               summary: The last backup to /scheduled is 3h 0m 0s old
-              runbook: docs/alerts.md#holdallbackuptooold
+              runbook: docs/reference/alerts.md#holdallbackuptooold
       - alertname: HoldallSiteLags
         eval_time: 6m
         exp_alerts:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001"}
             exp_annotations:
               summary: The standby is 10m 0s behind its primary
-              runbook: docs/alerts.md#holdallsitelags
+              runbook: docs/reference/alerts.md#holdallsitelags
 
   - name: a replication target that is away
     interval: 1m
@@ -538,7 +538,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", bucket: photos, target: old}
             exp_annotations:
               summary: Changes of the bucket photos wait for their copy since 2h 0m 0s
-              runbook: docs/alerts.md#holdallcopieswait
+              runbook: docs/reference/alerts.md#holdallcopieswait
 
   - name: a replication target that lacks versions
     interval: 1m
@@ -556,7 +556,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", bucket: photos, target: old}
             exp_annotations:
               summary: 3 versions of the bucket photos have no equal copy
-              runbook: docs/alerts.md#holdallcopiesfail
+              runbook: docs/reference/alerts.md#holdallcopiesfail
 
   - name: lifecycle rules that are two hours late, and others that are two days late
     interval: 1m
@@ -574,7 +574,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001"}
             exp_annotations:
               summary: Lifecycle rules of a:9001 are 2d 0h 0m 0s late
-              runbook: docs/alerts.md#holdalllifecyclelate
+              runbook: docs/reference/alerts.md#holdalllifecyclelate
 
   - name: a certificate that ends in two days, and one that ends in a month
     # The time of a test begins at 0.
@@ -593,7 +593,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", file: /tls/old.pem}
             exp_annotations:
               summary: The certificate /tls/old.pem of a:9001 ends in 2d 0h 0m 0s
-              runbook: docs/alerts.md#holdallcertificateends
+              runbook: docs/reference/alerts.md#holdallcertificateends
 
   - name: shared engines with every problem, and a database that is away for one minute of a failover
     interval: 1m
@@ -625,7 +625,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall}
             exp_annotations:
               summary: Buckets have been moving between databases for an hour
-              runbook: docs/alerts.md#holdallmoveunfinished
+              runbook: docs/reference/alerts.md#holdallmoveunfinished
       - alertname: HoldallEngineDown
         eval_time: 1m
       - alertname: HoldallEngineDown
@@ -634,7 +634,7 @@ tests:
           - exp_labels: {severity: critical, job: holdall, instance: "a:9001", engine: part_store, operation: write}
             exp_annotations:
               summary: The part_store of a:9001 serves no write
-              runbook: docs/alerts.md#holdallenginedown
+              runbook: docs/reference/alerts.md#holdallenginedown
       - alertname: HoldallEnginesInDoubt
         eval_time: 1m
       - alertname: HoldallEnginesInDoubt
@@ -643,7 +643,7 @@ tests:
           - exp_labels: {severity: critical, job: holdall, instance: "a:9001", kind: doubt}
             exp_annotations:
               summary: a:9001 has found a second primary or a second part store
-              runbook: docs/alerts.md#holdallenginesindoubt
+              runbook: docs/reference/alerts.md#holdallenginesindoubt
       - alertname: HoldallDatabaseNotDurable
         eval_time: 4m
       - alertname: HoldallDatabaseNotDurable
@@ -652,7 +652,7 @@ tests:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", kind: unsafe_setting}
             exp_annotations:
               summary: The database of a:9001 can lose acknowledged writes
-              runbook: docs/alerts.md#holdalldatabasenotdurable
+              runbook: docs/reference/alerts.md#holdalldatabasenotdurable
       - alertname: HoldallSettingsDiffer
         eval_time: 20m
       - alertname: HoldallSettingsDiffer
@@ -661,4 +661,4 @@ tests:
           - exp_labels: {severity: warning, job: holdall}
             exp_annotations:
               summary: The servers of holdall differ in 2 settings
-              runbook: docs/alerts.md#holdallsettingsdiffer
+              runbook: docs/reference/alerts.md#holdallsettingsdiffer

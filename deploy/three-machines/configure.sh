@@ -9,7 +9,7 @@ set -a
 . secrets/passwords.env
 PUBLIC_URL_SETTING=${SITE:+"public_url = \"https://$SITE\""}
 set +a
-[ -e "secrets/$CERTIFICATE.key" ] || { echo "secrets/$CERTIFICATE.key is missing; see docs/three-machines.md." >&2; exit 1; }
+[ -e "secrets/$CERTIFICATE.key" ] || { echo "secrets/$CERTIFICATE.key is missing; see docs/guides/three-machines.md." >&2; exit 1; }
 
 # Only these names are replaced in the templates.
 names=$(printf '${%s} ' NAME SELF PEER1 PEER2 INTERFACE LOOPBACK PUBLIC_URL_SETTING \

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Sets this machine up as one of three with Garage (docs/three-small-machines.md). The first run waits for the two others.
+# Sets this machine up as one of three with Garage (docs/guides/three-small-machines.md). The first run waits for the two others.
 #
 #   setup.sh              installs, configures and starts what is missing, and restarts the services whose files have changed
 #   setup.sh --replace    does the same on an empty machine that takes the place of a lost one

@@ -24,7 +24,7 @@ use holdall_store::store::Store;
 #[command(after_help = "\
 Give these commands the configuration file and the environment variables of a server. The servers keep
 running. The database of storage.engines.metadata is called first, and storage.engines.databases names the
-others (docs/databases.md). After an interruption, run the same command again.
+others (docs/guides/databases.md). After an interruption, run the same command again.
 
 Examples:
   holdall database add second
@@ -124,7 +124,7 @@ pub(super) fn run(args: &DatabaseArgs) -> anyhow::Result<()> {
     let reads = matches!(args.command, DatabaseCommand::List { .. } | DatabaseCommand::Find { .. });
     anyhow::ensure!(
         reads || !databases.is_single(),
-        "storage.engines.databases names no further database (docs/databases.md)"
+        "storage.engines.databases names no further database (docs/guides/databases.md)"
     );
     server::runtime()?.block_on(async {
         let result = execute(&args.command, &store, databases).await;
@@ -135,7 +135,7 @@ pub(super) fn run(args: &DatabaseArgs) -> anyhow::Result<()> {
         }
         match databases.unfinished_move().filter(|_| !reads) {
             Some(_) => {
-                result.context("a move has not ended; run the command again when both databases accept writes (docs/databases.md#moves)")
+                result.context("a move has not ended; run the command again when both databases accept writes (docs/guides/databases.md#moves)")
             }
             None => result.and(
                 databases

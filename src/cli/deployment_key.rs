@@ -21,7 +21,7 @@ pub(super) struct DeploymentKeyArgs {
 enum DeploymentKeyCommand {
     /// Give a stopped deployment a new key; existing data stays readable
     #[command(after_help = "\
-Run it as the user of the server and with its settings. docs/encryption.md says what the new key protects.
+Run it as the user of the server and with its settings. docs/guides/encryption.md says what the new key protects.
 
 Examples:
   holdall deployment-key rotate /mnt/disk{1...4}

@@ -96,7 +96,7 @@ fn examine(args: &ServeArgs) -> Document {
         urgency: Urgency::Error,
         area: "settings",
         problem: error.to_string(),
-        change: "correct the settings outgoing.* or the proxy variables (docs/outgoing.md)".to_owned(),
+        change: "correct the settings outgoing.* or the proxy variables (docs/reference/outgoing.md)".to_owned(),
     });
     let listening = network::listening();
     let (server, pools) = ask_server(&loaded.config, &listening).unzip();

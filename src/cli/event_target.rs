@@ -52,7 +52,7 @@ enum Command {
     List,
     /// Add a target, or give an added one another URL
     #[command(after_help = "\
-The URL is the same as in the setting events.targets; docs/events.md describes it. All servers use
+The URL is the same as in the setting events.targets; docs/guides/events.md describes it. All servers use
 the target within seconds, without a restart. A URL with a password belongs into a file, because
 other users of this machine can see the arguments of a command.
 

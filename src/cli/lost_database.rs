@@ -45,7 +45,7 @@ impl LostRemoval<'_> {
         let (name, buckets) = (self.name, human::count(lost.buckets.len() as u64, "bucket", "buckets"));
         ensure!(
             self.gives_up,
-            "the database {name} has {buckets}, so it must be restored, or removed with --give-up-buckets (docs/databases.md)"
+            "the database {name} has {buckets}, so it must be restored, or removed with --give-up-buckets (docs/guides/databases.md)"
         );
 
         self.show(lost).await?;
@@ -115,7 +115,7 @@ impl LostRemoval<'_> {
         ensure!(
             lost.shares.is_empty() || syncing.is_empty(),
             "nothing was given up: sync clients would delete their copies of these shares, which may be the last ones. Restart these \
-             servers with webdav.address set to off (docs/databases.md): {syncing}"
+             servers with webdav.address set to off (docs/guides/databases.md): {syncing}"
         );
         ensure!(
             !running.is_empty(),

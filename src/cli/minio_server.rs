@@ -56,7 +56,7 @@ const NO_SETTING: &str = "Holdall has no such setting";
 #[command(after_help = "\
 This is holdall serve --minio-defaults with the options of minio server. S3 and the console listen on
 all addresses, certificates in ~/.minio/certs turn TLS on, and pages of all origins can send
-requests. docs/from-minio.md lists these defaults.
+requests. docs/guides/from-minio.md lists these defaults.
 
 Examples:
   MINIO_ROOT_USER=admin MINIO_ROOT_PASSWORD=correct-horse holdall server /data --console-address :9001")]
@@ -124,7 +124,7 @@ impl MinioServerArgs {
         let extension = sources.file.as_ref().and_then(|path| path.extension());
         if extension.is_some_and(|extension| extension == "yaml" || extension == "yml") {
             problems.push(
-                "--config: Holdall does not read MinIO's YAML; use options, or TOML (docs/settings.md)"
+                "--config: Holdall does not read MinIO's YAML; use options, or TOML (docs/reference/settings.md)"
                     .to_owned(),
             );
         }

@@ -72,7 +72,7 @@ pub(super) struct ServeMode {
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Each option that names an environment variable also exists in the configuration file;
-docs/settings.md lists all settings. The command line overrides the environment, and the
+docs/reference/settings.md lists all settings. The command line overrides the environment, and the
 environment overrides the file.
 
 The root credentials are in HOLDALL_ACCESS_KEY and HOLDALL_SECRET_KEY. If neither is set, the

@@ -31,7 +31,7 @@ use holdall_store::store::records::SiteRole;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Both sites need the same root credentials and the same HOLDALL_MASTER_KEY, if you use one. URL is the admin listener of the other
-site, so that must listen on an address that this site reaches. docs/second-site.md has all steps.
+site, so that must listen on an address that this site reaches. docs/guides/second-site.md has all steps.
 
 Examples:
   holdall site add https://b.example.com:9001    # on the primary

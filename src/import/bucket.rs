@@ -98,7 +98,7 @@ impl SourceBucket {
                 "versioning" => parse(document)
                     .is_ok_and(|state| excludes_keys(&state))
                     .then(|| "prefixes without versions get versions here".to_owned()),
-                "notification" => Some("needs the same event targets here (docs/events.md)".to_owned()),
+                "notification" => Some("needs the same event targets here (docs/guides/events.md)".to_owned()),
                 "replication" => Some("is not copied; use holdall replication add".to_owned()),
                 _ => UNCOPIED.contains(&setting).then(|| NOT_COPIED.to_owned()),
             }

@@ -42,7 +42,7 @@ impl Identities {
         self.plan_service_accounts(root, &mut plan);
         let federated = self.federated_policies.keys().filter(|name| !self.users.contains_key(*name));
         plan.problems.extend(federated.map(|name| {
-            format!("user {name}: an identity provider signs it in; create a role for it (docs/identity.md)")
+            format!("user {name}: an identity provider signs it in; create a role for it (docs/guides/identity.md)")
         }));
         plan
     }

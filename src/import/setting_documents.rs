@@ -50,7 +50,7 @@ pub(super) fn lifecycle_rules(document: &[u8], is_minio: bool) -> Reduced {
         if is_minio {
             for tier in take_transitions(&mut rule) {
                 left_out.push(format!(
-                    "the rule {id:?} does not move objects to the tier {tier} (docs/archive.md)"
+                    "the rule {id:?} does not move objects to the tier {tier} (docs/guides/archive.md)"
                 ));
             }
             make_strict(&mut rule);

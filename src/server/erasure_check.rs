@@ -1,4 +1,4 @@
-//! Compares the erasure code with its definition in `docs/format.md`. The library selects other instructions for each processor, and
+//! Compares the erasure code with its definition in `docs/internals/format.md`. The library selects other instructions for each processor, and
 //! wrong parity would go unnoticed until a disk is lost.
 
 use holdall_core::base::ErasureCode;

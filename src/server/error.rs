@@ -66,8 +66,8 @@ impl Error {
                 if error.may_need_recovery() =>
             {
                 Self::Other(format!(
-                    "{self}. `holdall check` shows the state of the metadata. If it is damaged, restore a backup (docs/backup.md), \
-                     or see docs/recovery.md"
+                    "{self}. `holdall check` shows the state of the metadata. If it is damaged, restore a backup (docs/guides/backup.md), \
+                     or see docs/guides/recovery.md"
                 ))
             }
             _ => self,

@@ -105,7 +105,7 @@ pub(super) fn check_outside_minio(given: &[PathBuf], plan: &Plan) -> Result<(), 
     let mut new = given.iter().filter(|_| matches!(plan, Plan::NewDeployment(_)));
     match new.find_map(|path| Some((path, minio_data_around(path)?))) {
         Some((path, minio)) => Err(Error::Other(format!(
-            "{} {}. Nothing was written. Use a directory outside of it (docs/import.md)",
+            "{} {}. Nothing was written. Use a directory outside of it (docs/guides/import.md)",
             path.display(),
             danger_inside(&minio)
         ))),

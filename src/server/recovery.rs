@@ -132,7 +132,7 @@ pub(crate) fn restore_backup(
         let blobs = RefCell::new(Vec::new());
         let restore = store.backups().restore_all(&repository, &manifest, skips_damaged.then_some(&blobs));
         if let Some(omitted) = runtime.block_on(restore).map_err(failed)? {
-            notes.push("Archived objects need the `archive.*` settings. If the archive is lost too, fill a new one from this backup (docs/archive.md).".to_owned());
+            notes.push("Archived objects need the `archive.*` settings. If the archive is lost too, fill a new one from this backup (docs/guides/archive.md).".to_owned());
             notes.extend((omitted > 0).then(|| format!("But this backup lacks {omitted} of their parts; `holdall backup verify` names the objects.")));
         }
         let blobs = blobs.into_inner();

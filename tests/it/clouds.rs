@@ -1,4 +1,4 @@
-//! Buckets of another server with temporary credentials, in another region, and with the policies in `docs/clouds.md`. The
+//! Buckets of another server with temporary credentials, in another region, and with the policies in `docs/reference/clouds.md`. The
 //! other server is a Holdall.
 
 use std::sync::Arc;
@@ -29,7 +29,7 @@ const VERSIONED: &str = "<VersioningConfiguration><Status>Enabled</Status></Vers
 /// Returns the policy below a heading of the page, for the bucket `far`.
 fn documented(heading: &str) -> String {
     let (_, section) =
-        include_str!("../../docs/clouds.md").split_once(&format!("### {heading}\n\n")).unwrap();
+        include_str!("../../docs/reference/clouds.md").split_once(&format!("### {heading}\n\n")).unwrap();
     section.split("\n\n").next().unwrap().trim().replace("BUCKET", "far")
 }
 

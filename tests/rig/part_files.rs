@@ -1,4 +1,4 @@
-//! Judges copies and shards by their names and bytes. It follows `docs/format.md` and uses no code of the store.
+//! Judges copies and shards by their names and bytes. It follows `docs/internals/format.md` and uses no code of the store.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -41,7 +41,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
     ("csv", &["select/", "jobs/inventory/"]),
     ("parquet", &["select/", "jobs/inventory/"]),
     ("rust_decimal", &["select/"]),
-    // Request bodies are never decompressed (docs/decisions/http.md), only objects that a query reads.
+    // Request bodies are never decompressed (docs/internals/decisions/http.md), only objects that a query reads.
     (
         "flate2",
         &[

@@ -98,7 +98,7 @@ async function plainHttp(visitor) {
   await guest.isAccessible();
 }
 
-/** With the setting and the header of docs/install.md. @param {Visitor} visitor */
+/** With the setting and the header of docs/guides/install.md. @param {Visitor} visitor */
 async function attempts(visitor) {
   const server = await Server.start({ HOLDALL_TRUSTED_PROXIES: "127.0.0.1", HOLDALL_REGISTRATION: "true" });
   const from = (/** @type {string} */ client, path = "") => guestAt(visitor, server.url + path, { locale: "zh-CN", extraHTTPHeaders: { "x-forwarded-for": client } });

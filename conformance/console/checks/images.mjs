@@ -1,4 +1,4 @@
-// Pictures for docs/console.md: CONSOLE_IMAGES=docs/images conformance/run.sh console/images
+// Pictures for docs/guides/console.md: CONSOLE_IMAGES=docs/images conformance/run.sh console/images
 import { photo } from "../samples.mjs";
 
 /** @typedef {import("../visitor.mjs").Visitor} Visitor */

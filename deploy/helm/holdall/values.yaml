@@ -8,14 +8,14 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The settings of docs/settings.md, as the text of holdall.toml.
+# The settings of docs/reference/settings.md, as the text of holdall.toml.
 config: ""
 
-# A Secret with variables of docs/settings.md, such as HOLDALL_ACCESS_KEY and HOLDALL_SECRET_KEY.
+# A Secret with variables of docs/reference/settings.md, such as HOLDALL_ACCESS_KEY and HOLDALL_SECRET_KEY.
 # Without a name, the chart creates a Secret with new root credentials, and keeps it from then on.
 existingSecret: ""
 
-# An existing ServiceAccount for the pods, such as one with a role of AWS (docs/clouds.md).
+# An existing ServiceAccount for the pods, such as one with a role of AWS (docs/reference/clouds.md).
 serviceAccountName: ""
 
 storage:
@@ -32,7 +32,7 @@ record:
   # Of the container that writes the record. Default: 20m and 32Mi, where `resources` has an amount.
   resources: {}
 
-# Many servers without volumes, which share a database and a part store (docs/scale-out.md). Needs `existingSecret`.
+# Many servers without volumes, which share a database and a part store (docs/guides/scale-out.md). Needs `existingSecret`.
 scaleOut:
   enabled: false
   # Each server opens up to 24 connections to the database.

@@ -19,7 +19,7 @@ use holdall_front::api::admin::protection::PoolReport;
 use holdall_front::api::admin::wire::Redundancy;
 
 /// Advice for the operator if the space is not enough.
-const ADVICE: &str = "Nothing was copied. Add volumes, use a parity or fewer copies, or move one bucket after the other (docs/import.md). \
+const ADVICE: &str = "Nothing was copied. Add volumes, use a parity or fewer copies, or move one bucket after the other (docs/guides/import.md). \
                       --ignore-space begins anyway";
 
 /// Prints the estimate.
@@ -67,7 +67,7 @@ pub(super) fn check(
     if let Some(coded) = with_parity.filter(|coded| coded.needed < estimate.needed) {
         let fits = if estimate.shortage.is_some() && coded.shortage.is_none() { ", and fit" } else { "" };
         let (parity, needed) = (pool.parity, human::size(coded.needed));
-        say!("With --parity {parity} on the server, it would need {needed}{fits} (docs/erasure-coding.md).");
+        say!("With --parity {parity} on the server, it would need {needed}{fits} (docs/guides/erasure-coding.md).");
     }
     match estimate.shortage {
         None => Ok(()),

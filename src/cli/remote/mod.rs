@@ -333,7 +333,7 @@ impl AdminClient {
             "InvalidAccessKeyId" | "SignatureDoesNotMatch" => anyhow!(
                 "the server does not accept these credentials ({}); set HOLDALL_ACCESS_KEY and HOLDALL_SECRET_KEY to those of \
                  the root user, or pass the file with them with --credentials. Other administrators use the console or its API \
-                 (docs/admin.md)",
+                 (docs/reference/admin.md)",
                 error.code
             ),
             _ => anyhow!("{}", error.message),

@@ -10,7 +10,7 @@ pub(super) fn examine(settings: &Tls, now: Timestamp) -> Vec<Diagnosis> {
         Ok(Some(loaded)) => loaded,
         Ok(None) => return Vec::new(),
         Err(error) => {
-            let change = "correct the file, or the settings tls.certificate and tls.key (docs/tls.md)";
+            let change = "correct the file, or the settings tls.certificate and tls.key (docs/guides/tls.md)";
             return vec![Diagnosis::error("certificates", error.to_string(), change)];
         }
     };
@@ -21,7 +21,7 @@ pub(super) fn examine(settings: &Tls, now: Timestamp) -> Vec<Diagnosis> {
             true => ("has ended, so clients refuse it", Diagnosis::error),
             false => ("ends soon", Diagnosis::warning),
         };
-        diagnose("certificates", format!("the certificate in {path} {tense}"), "renew it (docs/tls.md)")
+        diagnose("certificates", format!("the certificate in {path} {tense}"), "renew it (docs/guides/tls.md)")
     });
     diagnoses.collect()
 }

@@ -16,12 +16,12 @@ pub(crate) fn examine(loaded: &Loaded) -> Vec<Diagnosis> {
     let engines = match engines::inspect(loaded) {
         Ok(engines) => engines,
         Err(error) => {
-            let change = "correct storage.engines, or start the engine (docs/scale-out.md)";
+            let change = "correct storage.engines, or start the engine (docs/guides/scale-out.md)";
             return vec![Diagnosis::error("engines", error.to_string(), change)];
         }
     };
     let mismatch = engines.mismatch.iter().map(|mismatch| {
-        let change = "correct storage.engines, or run `holdall engines adopt` to go on with this data and give up all later writes (docs/engines.md)";
+        let change = "correct storage.engines, or run `holdall engines adopt` to go on with this data and give up all later writes (docs/guides/engines.md)";
         Diagnosis::error("engines", mismatch.clone(), change)
     });
     let diagnose = if config.storage.strict { Diagnosis::error } else { Diagnosis::warning };

@@ -40,7 +40,7 @@ pub(super) fn examine(loaded: &Loaded, listening: &[SocketAddr], is_running: boo
         found.push(Diagnosis::warning(
             "network",
             format!("clients connect to {} without TLS, so the network can read all objects", listen.address),
-            "set up TLS, or a proxy with TLS that is in listen.trusted_proxies (docs/install.md)",
+            "set up TLS, or a proxy with TLS that is in listen.trusted_proxies (docs/guides/install.md)",
         ));
     }
     let is_trusted = listen.trusted_proxies.iter().any(|network| network.contains(listen.address.ip()));

@@ -58,7 +58,7 @@ fn examine_start(config: &Config, layout: &DataLayout, paths: &[PathBuf]) -> Vec
         true => Vec::new(),
         false => remembered::read(disk.as_ref(), &config.storage.state_directories),
     };
-    let mount = "mount the disk, or correct storage.volumes (docs/volumes.md)";
+    let mount = "mount the disk, or correct storage.volumes (docs/guides/volumes.md)";
     let planned = observe_all(&disk, paths).and_then(|observed| Ok(plan::plan(&observed, &remembered)?));
     let volumes = match &planned {
         Ok(Plan::Open(open)) => open.roster.belonging().count(),
@@ -66,7 +66,7 @@ fn examine_start(config: &Config, layout: &DataLayout, paths: &[PathBuf]) -> Vec
     };
     let mut found = match planned {
         Err(error @ Error::Volumes(PlanError::NoQuorum { .. })) => {
-            vec![Diagnosis::error("volumes", error.to_string(), "bring the metadata back (docs/recovery.md)")]
+            vec![Diagnosis::error("volumes", error.to_string(), "bring the metadata back (docs/guides/recovery.md)")]
         }
         Err(error) => vec![Diagnosis::error("volumes", error.to_string(), mount)],
         Ok(Plan::Open(open)) => {
@@ -125,7 +125,7 @@ fn examine_place(path: &Path) -> Option<Diagnosis> {
     Some(Diagnosis::error(
         "volumes",
         problem,
-        "use a directory outside of it, and move the volume there (docs/import.md)",
+        "use a directory outside of it, and move the volume there (docs/guides/import.md)",
     ))
 }
 
@@ -134,7 +134,7 @@ fn examine_file_system(path: &Path, system: &FileSystem) -> Option<Diagnosis> {
         return Some(Diagnosis::warning(
             "volumes",
             problem,
-            "name the disks of the pool as volumes (docs/hardware.md)",
+            "name the disks of the pool as volumes (docs/guides/hardware.md)",
         ));
     }
     let path = path.display();
@@ -147,13 +147,13 @@ fn examine_file_system(path: &Path, system: &FileSystem) -> Option<Diagnosis> {
             "the file system of {path} has no direct I/O: uploads displace other data in the page cache, and tests of a failed \
              disk may only reach the cache"
         );
-        Diagnosis::warning("volumes", problem, "use ext4 on a disk of this machine (docs/install.md)")
+        Diagnosis::warning("volumes", problem, "use ext4 on a disk of this machine (docs/guides/install.md)")
     })
 }
 
 fn examine_room(path: &Path, space: Space, system: &FileSystem) -> Option<Diagnosis> {
     let path = path.display();
-    let change = "add a disk (docs/volumes.md), or delete files of other programs and objects";
+    let change = "add a disk (docs/guides/volumes.md), or delete files of other programs and objects";
     if !has_free_space(space, 0) {
         let problem = format!("the disk of {path} is full and takes no new objects");
         return Some(Diagnosis::error("space", problem, change));

@@ -52,7 +52,7 @@ pub(super) fn unseal(stored: &[u8], credentials: &Credentials) -> Result<(KeyRin
     }
     let Some(operator_key) = operator_key else {
         return Err(unusable(
-            "it is encrypted with the operator's key; set HOLDALL_MASTER_KEY. If it is lost, see docs/backup.md",
+            "it is encrypted with the operator's key; set HOLDALL_MASTER_KEY. If it is lost, see docs/guides/backup.md",
         ));
     };
     let before = credentials.old_master_key.as_deref().map(|key| MasterKey::new(*key));
@@ -61,7 +61,7 @@ pub(super) fn unseal(stored: &[u8], credentials: &Credentials) -> Result<(KeyRin
         (opened, _) => (opened, true),
     };
     let opened = opened.map_err(|error| {
-        unusable(&format!("{error}; check HOLDALL_MASTER_KEY. If it is lost, see docs/backup.md"))
+        unusable(&format!("{error}; check HOLDALL_MASTER_KEY. If it is lost, see docs/guides/backup.md"))
     })?;
     KeyRing::from_bytes(&opened).map(|ring| (ring, is_current)).ok_or_else(|| unusable("it is damaged"))
 }

@@ -154,7 +154,7 @@ fn a_server_that_loses_the_majority_of_its_replicas_says_that_writes_fail() {
     wait_for("the health checks", || probes() == [503, 503, 200]);
     assert!(process.run(&["status"]).out.contains("- all writes fail: metadata accepts no commits"));
     wait_for("the refusal", || {
-        process.run(&["volume", "remove", "--force", &lost[0]]).err.contains("follow docs/recovery.md")
+        process.run(&["volume", "remove", "--force", &lost[0]]).err.contains("follow docs/guides/recovery.md")
     });
 
     lost.iter().for_each(|path| std::fs::rename(format!("{path}.away"), path).unwrap());

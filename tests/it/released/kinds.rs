@@ -1,4 +1,4 @@
-//! The fixtures of a release have every kind of row that its `docs/format.md` describes.
+//! The fixtures of a release have every kind of row that its `docs/internals/format.md` describes.
 //!
 //! The keys and the public records are decoded here. The other tests let a server use the rows.
 

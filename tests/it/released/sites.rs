@@ -15,7 +15,7 @@ use super::imported;
 use super::people;
 use super::rows;
 
-/// The row `site/role`, as `docs/format.md` describes it.
+/// The row `site/role`, as `docs/internals/format.md` describes it.
 #[derive(Serialize, Deserialize)]
 struct SiteRow {
     role: u8,

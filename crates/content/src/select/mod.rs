@@ -12,7 +12,7 @@
 //! because the rows of an object can differ.
 //!
 //! `ops` runs queries on a dedicated thread. This module uses neither the store nor the identity of the
-//! caller: it reads through [`Source`] and writes through [`MessageSink`]. docs/decisions/select.md explains
+//! caller: it reads through [`Source`] and writes through [`MessageSink`]. docs/internals/decisions/select.md explains
 //! why this is not a database engine.
 
 mod aggregate;

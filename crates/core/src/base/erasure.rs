@@ -7,7 +7,7 @@
 //!   shard 2   | parity | parity | p |                          as long as shard 0
 //! ```
 //!
-//! The bytes at the same offset of all shards form one code word. `docs/format.md` defines the code.
+//! The bytes at the same offset of all shards form one code word. `docs/internals/format.md` defines the code.
 
 use std::ops::Range;
 use std::sync::OnceLock;

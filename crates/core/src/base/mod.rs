@@ -50,7 +50,7 @@ pub use text::without_byte_order_mark;
 pub use time::Timestamp;
 pub use version::VersionId;
 
-/// Format of the data that this release writes (`docs/format.md`). Volumes, databases, backups and the messages to a standby
+/// Format of the data that this release writes (`docs/internals/format.md`). Volumes, databases, backups and the messages to a standby
 /// carry this number, and every release refuses a higher one than its own.
 pub const DATA_FORMAT: u16 = 14;
 

@@ -95,7 +95,7 @@ pub(super) fn apply(loaded: &mut Loaded) -> Vec<String> {
 
 /// Advice for the operator of a distributed MinIO.
 pub(super) const SEVERAL_SERVERS: &str = "servers of Holdall do not share their disks; start one server with local \
-                                          directories, or several with storage.engines (docs/scale-out.md)";
+                                          directories, or several with storage.engines (docs/guides/scale-out.md)";
 
 /// Gives the admin listener the first port that no other listener has. Other machines reach it only at its usual port in a
 /// container, because the operator may have published another port for something else.

@@ -94,7 +94,7 @@ fn a_variable_that_cannot_be_obeyed_stops_only_a_server_with_the_defaults_of_min
         assert!(try_load(&format!("{AS_MINIO} {word}")).unwrap_err().to_string().contains(name), "{word}");
     }
     let error = try_load(&format!("{AS_MINIO} storage.volumes=http://node{{1...4}}/data")).unwrap_err();
-    assert!(error.to_string().contains("docs/scale-out.md"), "{error}");
+    assert!(error.to_string().contains("docs/guides/scale-out.md"), "{error}");
 }
 
 #[test]

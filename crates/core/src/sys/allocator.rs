@@ -1,5 +1,5 @@
 //! Settings of the C library's allocator, which RocksDB uses. The Rust code uses another allocator
-//! (docs/decisions/allocator.md).
+//! (docs/internals/decisions/allocator.md).
 
 /// Makes all threads share one arena. By default, the C library creates eight arenas per core, and memory
 /// that RocksDB's threads free stays there: 100 MiB and more under load. Call this before any other thread

@@ -22,7 +22,7 @@ use super::metrics_load::LoadMetrics;
 use super::metrics_protection::ProtectionGauges;
 use super::metrics_recovery::RecoveryGauges;
 
-/// All metrics of the server. `docs/monitoring.md` lists their names and labels.
+/// All metrics of the server. `docs/guides/monitoring.md` lists their names and labels.
 pub struct Metrics {
     registry: Registry,
     pub(super) requests: IntCounterVec,

@@ -1,4 +1,4 @@
-//! Finds out whether the flushes of a disk are slow even when it has nothing else to do (`docs/decisions/parts.md`).
+//! Finds out whether the flushes of a disk are slow even when it has nothing else to do (`docs/internals/decisions/parts.md`).
 //!
 //! One fast flush proves that a disk is fast. A slow one proves little, because a disk is often busy when the server starts.
 //! So a disk that seems slow is measured again, with longer and longer pauses.

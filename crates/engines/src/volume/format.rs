@@ -1,4 +1,4 @@
-//! The format of part files. `docs/format.md` describes it too; each offset below is derived from the one
+//! The format of part files. `docs/internals/format.md` describes it too; each offset below is derived from the one
 //! before, so that the two are easy to compare.
 //!
 //! ```text
@@ -46,7 +46,7 @@ const AT_CRC: usize = AT_RESERVED + 4;
 /// Length of the footer in bytes.
 pub const FOOTER_BYTES: usize = AT_CRC + 4;
 
-const _: () = assert!(FOOTER_BYTES == 80, "docs/format.md draws 80 bytes");
+const _: () = assert!(FOOTER_BYTES == 80, "docs/internals/format.md draws 80 bytes");
 
 /// Footer of a part file. It has a fixed length.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! Kafka: all events of an object are in the same partition, so consumers get them in order.
 //!
 //! This producer uses only the requests and the login of rskafka. The producer of that crate repeats messages that a broker has stored
-//! under a quota, and opens a connection for each partition (docs/decisions/event-brokers.md).
+//! under a quota, and opens a connection for each partition (docs/internals/decisions/event-brokers.md).
 
 use std::collections::BTreeMap;
 use std::time::Duration;

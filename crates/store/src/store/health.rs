@@ -195,7 +195,7 @@ impl StoreHealth<'_> {
             _ if self.is_trial() => Some(TRIAL.to_owned()),
             Error::NoSpace => Some("the disks are full; delete objects, or add a volume".to_owned()),
             error => {
-                Some(format!("{}; bring the failed volumes back, or see docs/recovery.md", reason(error)))
+                Some(format!("{}; bring the failed volumes back, or see docs/guides/recovery.md", reason(error)))
             }
         }
     }

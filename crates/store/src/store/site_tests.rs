@@ -4,7 +4,7 @@ use super::*;
 use crate::meta::records::DuePass;
 use crate::meta::records::site::InvalidSites;
 
-/// The limit in `docs/limits.md`.
+/// The limit in `docs/reference/limits.md`.
 const SITES_MAX: usize = 16;
 
 const SITE: &str = "0123456789abcdef";

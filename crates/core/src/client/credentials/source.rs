@@ -56,7 +56,7 @@ impl KeyIssuer {
             (_, None) if is_file_named => profile("default".to_owned()),
             (default, None) => Err(format!(
                 "the environment has no credentials; set AWS_ACCESS_KEY_ID, AWS_WEB_IDENTITY_TOKEN_FILE, \
-                 AWS_SHARED_CREDENTIALS_FILE or AWS_CONTAINER_CREDENTIALS_FULL_URI (docs/clouds.md){}",
+                 AWS_SHARED_CREDENTIALS_FILE or AWS_CONTAINER_CREDENTIALS_FULL_URI (docs/reference/clouds.md){}",
                 default
                     .and_then(Result::err)
                     .map(|why| format!("; ~/.aws/credentials: {why}"))

@@ -2,12 +2,12 @@
 
 use super::SETTINGS;
 
-/// `docs/settings.md` contains a row for every setting, in this order. When this test fails, copy the rows that it prints
+/// `docs/reference/settings.md` contains a row for every setting, in this order. When this test fails, copy the rows that it prints
 /// into that file.
 #[test]
 fn the_documentation_has_the_same_table() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/settings.md");
-    let document = std::fs::read_to_string(path).expect("docs/settings.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/settings.md");
+    let document = std::fs::read_to_string(path).expect("docs/reference/settings.md");
     let rows: Vec<String> = SETTINGS
         .iter()
         .map(|setting| {

@@ -3,7 +3,7 @@
 //! RocksDB orders keys by bytes, and so does S3: object keys compare as their UTF-8 bytes. If an object key
 //! is followed by another field, it is escaped (NUL becomes `00 FF`) and terminated by `00 00`. This keeps
 //! the order: a key that ends sorts before all longer ones, because `00 00` is less than `00 FF`.
-//! `docs/format.md` lists every key.
+//! `docs/internals/format.md` lists every key.
 
 use sha2::Digest as _;
 use twox_hash::XxHash64;

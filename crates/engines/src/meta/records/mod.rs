@@ -1,5 +1,5 @@
 //! Records: the contents of rows. They are written with postcard, so the order of fields and variants is the
-//! format, and their names are not stored. Tests compare each record with its exact bytes. `docs/format.md`
+//! format, and their names are not stored. Tests compare each record with its exact bytes. `docs/internals/format.md`
 //! lists every field.
 //!
 //! - **New variant of an enum:** append it. Older releases cannot read a row that contains it.

@@ -30,7 +30,7 @@ pub const STALLED_DRAIN: &str = "files cannot be moved from the draining volume"
 
 /// Advice while a volume is absent or has failed.
 const VOLUME_REMEDY: &str =
-    "if a disk is lost for good, run `holdall volume replace OLD NEW` (docs/volumes.md)";
+    "if a disk is lost for good, run `holdall volume replace OLD NEW` (docs/guides/volumes.md)";
 
 /// Protection and space of a deployment on volumes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -141,7 +141,7 @@ impl PoolReport {
         let class = self.class.as_ref().map(|class| format!("{class} ")).unwrap_or_default();
         Some(format!(
             "with --parity {parity} ({data_shards}+{parity} shards), the {class}volumes would hold {} instead of {}, and as many \
-             could fail (docs/erasure-coding.md)",
+             could fail (docs/guides/erasure-coding.md)",
             size(usable_bytes),
             size(self.usable_bytes)
         ))

@@ -15,7 +15,7 @@ const INSTEAD: &[(&str, &str)] = &[
     ("get-config-kv", "`holdall config show` shows the settings"),
     ("set-config-kv", "settings are in the configuration file and the environment"),
     ("del-config-kv", "settings are in the configuration file and the environment"),
-    ("help-config-kv", "the page docs/settings.md lists all settings"),
+    ("help-config-kv", "the page docs/reference/settings.md lists all settings"),
     (
         "heal",
         "damaged and missing copies are repaired without a command; `holdall status` shows what is left",
@@ -54,10 +54,10 @@ const INSTEAD: &[(&str, &str)] = &[
     ("site-replication", "`holdall replication add` copies a bucket to another server"),
     ("replication", "`holdall replication list` shows what waits"),
     ("tier", "HOLDALL_ARCHIVE_ENDPOINT sets the server for archived objects"),
-    ("idp-config", "LDAP and OpenID Connect are settings of the server; see docs/directories.md"),
+    ("idp-config", "LDAP and OpenID Connect are settings of the server; see docs/guides/directories.md"),
     (
         "idp/ldap",
-        "the setting ldap.address connects a directory; docs/directories.md lists the commands for it",
+        "the setting ldap.address connects a directory; docs/guides/directories.md lists the commands for it",
     ),
     ("idp", "`aws iam create-open-id-connect-provider` registers an identity provider"),
     ("export-iam", "`aws iam list-users` and the console show users and policies"),

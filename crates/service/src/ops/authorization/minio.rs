@@ -1,5 +1,5 @@
 //! Answers for callers whose policies came from MinIO, where MinIO does more than ask for another action
-//! (`docs/minio-policies.md`).
+//! (`docs/reference/minio-policies.md`).
 
 use super::Authorizer;
 use super::LoadedTarget;

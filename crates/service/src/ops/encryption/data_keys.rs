@@ -61,7 +61,7 @@ impl Service {
         (reads > 0).then(|| {
             format!(
                 "encrypted objects cannot be decrypted (failed reads since the start: {reads}): restore {KEY_FILE} or the key \
-                 of the key service, or delete these objects; then restart the server (docs/encryption.md)"
+                 of the key service, or delete these objects; then restart the server (docs/guides/encryption.md)"
             )
         })
     }

@@ -70,7 +70,7 @@ pub enum MembershipError {
     #[error(
         "without {0}, too few replicas of the metadata would be up to date. If `holdall volume list` shows one that catches up, \
          wait for it, or add a volume. If a majority of them has failed, bring a disk back, or stop the server and follow \
-         docs/recovery.md"
+         docs/guides/recovery.md"
     )]
     Metadata(VolumeId),
     /// No majority of the volumes accepted the change. It is possible that a restart completes the change.

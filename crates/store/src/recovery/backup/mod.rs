@@ -6,7 +6,7 @@
 //!
 //! `target` and `repository` are the files, `catalog` and `segments` the rows in them, and `parts` and `archived` the part files. `create`,
 //! `prune`, `verify`, `restore_all` and `restore_bucket` are the operations. `admission` and `retention` decide which backups are
-//! made and kept. This file has the plans, which the job `backup` follows. `docs/format.md` describes the bytes.
+//! made and kept. This file has the plans, which the job `backup` follows. `docs/internals/format.md` describes the bytes.
 //!
 //! Invariants:
 //! - The manifest is written last. A backup without it does not exist, and one with it has all files but those that it names as omitted.

@@ -1,4 +1,4 @@
-//! Format of the objects of a part. `docs/format.md` describes it too.
+//! Format of the objects of a part. `docs/internals/format.md` describes it too.
 //!
 //! ```text
 //!   <blob>.0, <blob>.1, …   payload
@@ -25,7 +25,7 @@ const AT_CRC: usize = AT_ENDS_CRC + 4;
 /// Length of the header in bytes.
 pub(super) const HEADER_BYTES: usize = AT_CRC + 4;
 
-const _: () = assert!(HEADER_BYTES == 28, "docs/format.md describes 28 bytes");
+const _: () = assert!(HEADER_BYTES == 28, "docs/internals/format.md describes 28 bytes");
 
 /// Name of the last object of a part.
 pub(super) fn last_name(blob: BlobId) -> String {

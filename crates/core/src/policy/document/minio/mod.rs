@@ -1,4 +1,4 @@
-//! Policies that came from MinIO. They decide as they do there, which is not always as on AWS (`docs/minio-policies.md`).
+//! Policies that came from MinIO. They decide as they do there, which is not always as on AWS (`docs/reference/minio-policies.md`).
 //!
 //! Such a document has the element `"Dialect": "MinIO"`. The mark is part of the text, so it goes wherever the text goes: into
 //! rows, service accounts and session tokens. A release that does not know the element refuses the document, and allows nothing.

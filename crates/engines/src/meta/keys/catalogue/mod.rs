@@ -2,7 +2,7 @@
 //!
 //! The tables are in `data` for buckets, objects and queues, in [`super::identity`], and in `system`. From them derive the selection of
 //! rows for a migration, a backup and a standby, the steps after their arrival, the database of a row, the invalidation of caches,
-//! the deletion of an account, the loss of the master key, `holdall check`, `holdall export`, and a table in `docs/format.md`.
+//! the deletion of an account, the loss of the master key, `holdall check`, `holdall export`, and a table in `docs/internals/format.md`.
 
 mod data;
 mod system;
@@ -86,7 +86,7 @@ pub enum InExport {
 /// The declaration of a kind of row.
 #[derive(Debug, Clone, Copy)]
 pub struct RowKind {
-    /// The name in `docs/format.md`. For a system row it is the whole key, or its beginning if that ends with a slash; `*` stands
+    /// The name in `docs/internals/format.md`. For a system row it is the whole key, or its beginning if that ends with a slash; `*` stands
     /// for the id of an account.
     pub key: &'static str,
     pub owner: RowOwner,

@@ -11,7 +11,7 @@ use crate::meta::keys::RowKey;
 
 macro_rules! system_rows {
     ($($kind:ident $key:literal $($column:ident)* $(($what:literal))? [$($needs:literal)*];)*) => {
-        /// A kind of row in the column family `system`. `docs/format.md` describes the records.
+        /// A kind of row in the column family `system`. `docs/internals/format.md` describes the records.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub enum SystemRow { $(#[doc = $key] $kind,)* }
 

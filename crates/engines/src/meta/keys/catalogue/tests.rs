@@ -57,7 +57,7 @@ fn the_manual_has_the_fate_of_each_kind() {
     };
     let table: String = groups.iter().map(line).collect();
     assert!(
-        include_str!("../../../../../../docs/format.md").contains(&table),
-        "docs/format.md needs these rows:\n{table}"
+        include_str!("../../../../../../docs/internals/format.md").contains(&table),
+        "docs/internals/format.md needs these rows:\n{table}"
     );
 }

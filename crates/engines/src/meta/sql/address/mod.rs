@@ -1,7 +1,7 @@
 //! The address of the database: a connection string with the meaning that it has for psql.
 //!
 //! Invariants:
-//! - Each keyword and variable of libpq is followed, or is an error that names it (docs/postgresql-connections.md).
+//! - Each keyword and variable of libpq is followed, or is an error that names it (docs/reference/postgresql-connections.md).
 //! - No message contains a secret.
 //! - The string, the variables and the service file are read once. The password file and the certificates are read for each
 //!   connection, so they can be replaced while the server runs.

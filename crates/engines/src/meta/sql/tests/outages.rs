@@ -186,7 +186,7 @@ fn changed_keys_that_may_be_lost_with_their_connection_are_an_error() {
         link.batch(end_the_waiting_session).await.unwrap();
         assert!(taken.await.unwrap().is_err(), "another attempt could miss what the first one has deleted");
         assert_eq!(meta.take_changes(10).await.unwrap(), [keys::current(BUCKET, "a")]);
-        // As docs/scale-out.md says for a move that is given up.
+        // As docs/guides/scale-out.md says for a move that is given up.
         link.batch("DROP FUNCTION holdall.record_change CASCADE; DROP TABLE holdall.changed").await.unwrap();
         meta.commit(put("b", 1)).await.unwrap();
     });

@@ -198,10 +198,10 @@ fn a_replication_target_also_needs_the_permission_of_its_bucket() {
 
 #[test]
 fn the_documentation_lists_all_actions() {
-    let text = include_str!("../../../../../../docs/admin.md");
+    let text = include_str!("../../../../../../docs/reference/admin.md");
     for endpoint in ENDPOINTS.iter().filter(|endpoint| !endpoint.operation.is_public()) {
         let action = format!("`{:?}`", endpoint.operation);
-        assert!(text.contains(&action), "docs/admin.md does not list {action}");
+        assert!(text.contains(&action), "docs/reference/admin.md does not list {action}");
     }
 }
 

@@ -12,7 +12,7 @@ use crate::sys::metrics_health::ComponentFigures;
 
 const ALERTS: &str = include_str!("../../../../../../deploy/monitoring/alerts.yml");
 const ALERT_TESTS: &str = include_str!("../../../../../../deploy/monitoring/alerts_test.yml");
-const ALERT_PAGE: &str = include_str!("../../../../../../docs/alerts.md");
+const ALERT_PAGE: &str = include_str!("../../../../../../docs/reference/alerts.md");
 const DASHBOARD: &str = include_str!("../../../../../../deploy/monitoring/dashboard.json");
 
 /// Labels of each series.
@@ -124,9 +124,9 @@ fn every_alert_has_a_section_and_a_test() {
     let names: Vec<&str> = ALERTS.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).collect();
     assert!(names.len() > 10, "{names:?}");
     for name in &names {
-        assert!(ALERT_PAGE.contains(&format!("\n### {name}\n")), "docs/alerts.md has no section {name}");
+        assert!(ALERT_PAGE.contains(&format!("\n### {name}\n")), "docs/reference/alerts.md has no section {name}");
         assert!(ALERT_TESTS.contains(&format!("alertname: {name}\n")), "{name} has no test");
-        let link = format!("runbook: docs/alerts.md#{}\n", name.to_lowercase());
+        let link = format!("runbook: docs/reference/alerts.md#{}\n", name.to_lowercase());
         assert_eq!(ALERTS.matches(&link).count(), 1, "{link}");
     }
     let sections = ALERT_PAGE.lines().filter_map(|line| line.strip_prefix("### "));

@@ -51,7 +51,7 @@ fn other_paths_and_methods_are_refused() {
 fn every_metric_is_documented() {
     let (source, manual) = (
         include_str!("../../../../../core/src/sys/metrics.rs"),
-        include_str!("../../../../../../docs/monitoring.md"),
+        include_str!("../../../../../../docs/guides/monitoring.md"),
     );
     let names = source.split('"').filter(|text| text.starts_with("holdall_") && !text.contains(' '));
     let is_named = |name: &str| ["`", "{"].iter().any(|end| manual.contains(&format!("`{name}{end}")));
