@@ -165,7 +165,7 @@ def expect_no_start(place: Place) -> None:
     try:
         place.server.start()
     except AssertionError as error:
-        true("has not ended" in str(error), str(error))
+        true("has not finished" in str(error), str(error))
     else:
         raise AssertionError("a server has started on a part of a backup")
 

@@ -206,7 +206,7 @@ def old_mqtt(folder: pathlib.Path) -> None:
             sender.write(name, range(3))
         sender.until_delivered("any")
         sender.until_delivered("old")
-        sender.until_error("new", "lacks this version")
+        sender.until_error("new", "does not support this version")
         warnings = [line for line in sender.log.read_text(encoding="utf-8").splitlines() if "only MQTT 3.1.1" in line]
         true(len(warnings) == 1 and ":any:mqtt" in warnings[0], f"one warning, about the target without a version: {warnings}")
 

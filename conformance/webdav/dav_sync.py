@@ -283,7 +283,7 @@ def restore_under_share(site: Site) -> None:
     owner.share("Tax/", guest, "read")
     equal(guest.dav.names("Shared with me/"), ["Photos/", "Stays/", "Tax/", "note"])
     output = site.place.type(f"holdall restore {owner.home} --to {moment} --yes")
-    true('"Photos/", "Tax/", "note" end for good' in output, output)
+    true('"Photos/", "Tax/", "note" are permanently revoked' in output, output)
     equal((guest.dav.names("Shared with me/"), owner.s3("GET", "note")), (["Stays/"], b"note"))
 
 

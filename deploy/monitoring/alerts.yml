@@ -61,7 +61,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} answers {{ $value | humanizePercentage }} of all requests with an error of the server"
+          summary: "{{ $labels.instance }} answers {{ $value | humanizePercentage }} of all requests with a server error"
           runbook: docs/reference/alerts.md#holdallerrors
       - alert: HoldallSlowRequests
         # These requests have no content, so their time does not depend on the network of the client.
@@ -142,7 +142,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Writes to {{ $labels.instance }} go on without a slow or failing volume"
+          summary: "Writes to {{ $labels.instance }} continue without a slow or failing volume"
           runbook: docs/reference/alerts.md#holdallwritesmisscopies
       - alert: HoldallScrubTooOld
         # Two intervals of 7 days.
@@ -236,7 +236,7 @@ groups:
           summary: "The disk of {{ $labels.path }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} left, or is full in four days"
           runbook: docs/reference/alerts.md#holdalldisknearlyfull
 
-      # Does the work behind the requests go on?
+      # Does the background work make progress?
       - alert: HoldallJobFailed
         # A failed job tries again, and is running for a moment.
         expr: max_over_time(holdall_job_state{state="failed"}[5m]) == 1
@@ -252,14 +252,14 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The certificate {{ $labels.file }} of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
+          summary: "The certificate {{ $labels.file }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           runbook: docs/reference/alerts.md#holdallcertificateends
       - alert: HoldallEventsDropped
         expr: increase(holdall_events_dropped_total[1h]) > 0
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has dropped events, because their target is away"
+          summary: "{{ $labels.instance }} has dropped events, because their target is unreachable"
           runbook: docs/reference/alerts.md#holdalleventsdropped
       - alert: HoldallEventsWait
         expr: max by (job, instance, target) (holdall_event_target_oldest_seconds) > 3600
@@ -267,7 +267,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Events wait for {{ $labels.target }} since {{ $value | humanizeDuration }}"
+          summary: "Events for {{ $labels.target }} have been waiting for {{ $value | humanizeDuration }}"
           runbook: docs/reference/alerts.md#holdalleventswait
       - alert: HoldallCopiesWait
         expr: max by (job, instance, bucket, target) (holdall_replication_lag_seconds) > 3600
@@ -275,7 +275,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Changes of the bucket {{ $labels.bucket }} wait for their copy since {{ $value | humanizeDuration }}"
+          summary: "Changes of the bucket {{ $labels.bucket }} have been waiting to be copied for {{ $value | humanizeDuration }}"
           runbook: docs/reference/alerts.md#holdallcopieswait
       - alert: HoldallCopiesFail
         expr: max by (job, instance, bucket, target) (holdall_replication_failures) > 0

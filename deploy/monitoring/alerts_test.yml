@@ -168,7 +168,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: holdall, instance: "error:9001"}
             exp_annotations:
-              summary: error:9001 answers 10% of all requests with an error of the server
+              summary: error:9001 answers 10% of all requests with a server error
               runbook: docs/reference/alerts.md#holdallerrors
 
   # 100 requests a minute. Downloads may take long.
@@ -358,7 +358,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001"}
             exp_annotations:
-              summary: Writes to a:9001 go on without a slow or failing volume
+              summary: Writes to a:9001 continue without a slow or failing volume
               runbook: docs/reference/alerts.md#holdallwritesmisscopies
 
   - name: a scrub of ten days and one of fifteen days ago
@@ -474,7 +474,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001"}
             exp_annotations:
-              summary: a:9001 has dropped events, because their target is away
+              summary: a:9001 has dropped events, because their target is unreachable
               runbook: docs/reference/alerts.md#holdalleventsdropped
 
   - name: a target of events that is away
@@ -492,7 +492,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", target: old}
             exp_annotations:
-              summary: Events wait for old since 2h 0m 0s
+              summary: Events for old have been waiting for 2h 0m 0s
               runbook: docs/reference/alerts.md#holdalleventswait
 
   - name: a late backup and a standby that is away
@@ -537,7 +537,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", bucket: photos, target: old}
             exp_annotations:
-              summary: Changes of the bucket photos wait for their copy since 2h 0m 0s
+              summary: Changes of the bucket photos have been waiting to be copied for 2h 0m 0s
               runbook: docs/reference/alerts.md#holdallcopieswait
 
   - name: a replication target that lacks versions
@@ -576,7 +576,7 @@ tests:
               summary: Lifecycle rules of a:9001 are 2d 0h 0m 0s late
               runbook: docs/reference/alerts.md#holdalllifecyclelate
 
-  - name: a certificate that ends in two days, and one that ends in a month
+  - name: a certificate that expires in two days, and one that expires in a month
     # The time of a test begins at 0.
     interval: 1m
     input_series:
@@ -592,7 +592,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001", file: /tls/old.pem}
             exp_annotations:
-              summary: The certificate /tls/old.pem of a:9001 ends in 2d 0h 0m 0s
+              summary: The certificate /tls/old.pem of a:9001 expires in 2d 0h 0m 0s
               runbook: docs/reference/alerts.md#holdallcertificateends
 
   - name: shared engines with every problem, and a database that is away for one minute of a failover

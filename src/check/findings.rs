@@ -88,11 +88,11 @@ kinds! {
     ReplicaBehind Degraded "a metadata replica that lacks commits",
         "it catches up when the server starts";
     ReplicaDiffers Degraded "a metadata replica with different rows at the same commit",
-        "nothing: move its directory meta away, and the server rebuilds it";
+        "nothing: move its meta directory elsewhere, and the server rebuilds it";
     BlobShort Degraded "a blob with too few valid copies or shards that is queued for repair",
         "the repair job makes the missing copies";
     BlobShortUnknown Degraded "a blob with too few valid copies or shards that is not queued for repair",
-        "the census after the next start finds it, and the repair job makes the missing copies; after a change of the parity, start the job recode";
+        "the census after the next start finds it, and the repair job makes the missing copies; after a change of the parity, start the recode job";
     CopyBad Degraded "a damaged or unreadable copy",
         "the next scrub or read finds it, and the repair job replaces it from a valid copy";
     CopiesDiffer Degraded "valid copies of a blob with different content",
@@ -116,7 +116,7 @@ kinds! {
     RepairStale Cosmetic "a blob that is queued for repair without need",
         "the repair job deletes the row";
     CopySurplus Cosmetic "a blob with too many copies",
-        "the rebalance job deletes those on the wrong volumes; after a change of the parity, start the job recode";
+        "the rebalance job deletes those on the wrong volumes; after a change of the parity, start the recode job";
     OwnerUnreadable Cosmetic "a part file without a readable owner section",
         "nothing: only a rebuild of lost metadata needs it";
     RowUnknown Cosmetic "a row of an unknown kind",

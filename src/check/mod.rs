@@ -155,6 +155,6 @@ fn no_replica(opened: &LockedDeployment, findings: Findings) -> String {
         (false, _) => format!("no metadata replica can be read: {}", reasons.join("; ")),
     };
     format!(
-        "{what}. The last resort is holdall check --rebuild-metadata; docs/guides/recovery.md describes what it loses"
+        "{what}. The last resort is holdall metadata rebuild; docs/guides/recovery.md describes what it loses"
     )
 }

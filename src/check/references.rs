@@ -188,7 +188,7 @@ pub(super) fn contradiction(object: &Object, parts: &[PartEntry]) -> Option<&'st
         Layout::Inline(_) | Layout::Blob(_) if head.size == 0 => Some("it has content, but the length 0"),
         Layout::Empty | Layout::Inline(_) | Layout::Blob(_) => None,
         Layout::Manifest { count, .. } if usize::from(*count) != parts.len() => {
-            Some("its list of parts has another length than its row contains")
+            Some("the length of its list of parts differs from the one in its row")
         }
         Layout::Parts(_) | Layout::Manifest { .. } => contradiction_of_parts(object, parts),
     }

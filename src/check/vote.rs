@@ -80,7 +80,7 @@ fn inspect(config: &Config, opened: &LockedDeployment, named: &str) -> Result<(S
         let reasons: Vec<String> =
             findings.into_groups().into_values().flat_map(|group| group.examples).collect();
         let why = if reasons.is_empty() { "it has no directory meta".to_owned() } else { reasons.join("; ") };
-        return Err(Error::Other(format!("there is no sound metadata replica on {named}: {why}")));
+        return Err(Error::Other(format!("there is no intact metadata replica on {named}: {why}")));
     };
     let others = readable.iter().filter(|replica| !is_chosen(replica));
     let is_other = |path: &&PathBuf| **path != chosen.path;

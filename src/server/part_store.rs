@@ -97,7 +97,7 @@ fn azure_container(
     clock: Arc<dyn Clock>,
 ) -> Result<Storage, String> {
     if account.is_empty() || !account.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit()) {
-        return Err(format!("{account:?} is no valid name of an Azure account"));
+        return Err(format!("{account:?} is not a valid Azure account name"));
     }
     let path = match prefix_of(path)? {
         path if path.is_empty() => {
@@ -130,7 +130,7 @@ fn rados(rest: &str) -> Result<Storage, String> {
         rest.split_once('#').ok_or("it has no # before the pool, as in rados:/etc/ceph/ceph.conf#pool")?;
     let ((path, before), (pool, after)) = (split_user(path)?, split_user(pool)?);
     if !path.starts_with('/') {
-        return Err(format!("{path:?} is no absolute path of a Ceph configuration file"));
+        return Err(format!("{path:?} is not an absolute path to a Ceph configuration file"));
     }
     if pool.is_empty() {
         return Err("the name of the pool is missing after #".to_owned());

@@ -143,7 +143,7 @@ pub(crate) fn restore_backup(
         let files = opened.credential_files();
         match root.filter(|_| !files.roots.is_empty()) {
             Some(root) => credentials::copy_to_volumes(&root, &files.roots),
-            None => notes.push("Start the server with the root credentials that it had. With others, the keys and links that root made end.".to_owned()),
+            None => notes.push("Start the server with the root credentials that it had. With others, the keys and links that root created are revoked.".to_owned()),
         }
         Ok(()) }).map_err(advise_for_restore)?;
     Ok(RestoredBackup { summary: manifest.summary, notes, skipped })
@@ -228,7 +228,7 @@ fn check_stopped(store: &Store) -> Result<(), Error> {
 fn check_restored(store: &Store) -> Result<(), Error> {
     match runtime()?.block_on(store.backups().unfinished_restore())? {
         Some(id) => Err(Error::Other(format!(
-            "the restore of the backup {id} has not ended; run `holdall backup restore` again"
+            "the restore of the backup {id} has not finished; run `holdall backup restore` again"
         ))),
         None => Ok(()),
     }

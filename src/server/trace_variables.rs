@@ -151,7 +151,7 @@ impl OtelVariables {
             if name.contains("_TRACES_") { url } else { format!("{}{PATH}", url.trim_end_matches('/')) };
         let is_http = url.parse::<Uri>().is_ok_and(|uri| matches!(uri.scheme_str(), Some("http" | "https")));
         if !is_http {
-            self.warn(format!("{name} is no URL such as {DEFAULT_RECEIVER}; there are no traces"));
+            self.warn(format!("{name} is not a URL such as {DEFAULT_RECEIVER}; there are no traces"));
         }
         is_http.then_some(url)
     }
@@ -188,7 +188,7 @@ impl OtelVariables {
         let Some((name, value)) = variable else { return default };
         value.parse().ok().filter(|number| bounds.contains(number)).unwrap_or_else(|| {
             let (least, most) = bounds.into_inner();
-            self.warn(format!("{name}={value} is no number from {least} to {most}; {default} is used"));
+            self.warn(format!("{name}={value} is not a number from {least} to {most}; {default} is used"));
             default
         })
     }
@@ -208,7 +208,7 @@ impl OtelVariables {
         let pairs: Vec<_> = names(Some(&text)).map(pair).collect();
         if let Some(place) = pairs.iter().position(Option::is_none) {
             self.warn(format!(
-                "{variable}: entry {} is no valid name=value; such entries are left out",
+                "{variable}: entry {} is not a valid name=value pair; such entries are left out",
                 place + 1
             ));
         }
@@ -247,7 +247,9 @@ impl OtelVariables {
             ("always_off", _) => 0.0,
             ("traceidratio", Some(text)) => {
                 text.parse::<f64>().ok().filter(|ratio| (0.0..=1.0).contains(ratio)).unwrap_or_else(|| {
-                    self.warn(format!("OTEL_TRACES_SAMPLER_ARG={text} is no number from 0 to 1; 1 is used"));
+                    self.warn(format!(
+                        "OTEL_TRACES_SAMPLER_ARG={text} is not a number from 0 to 1; 1 is used"
+                    ));
                     1.0
                 })
             }

@@ -41,7 +41,7 @@ fn the_receiver_comes_from_the_setting_or_from_the_variables() {
             "grpc is not supported; there are no traces",
         ),
         (false, &[RECEIVER, "EXPORTER_OTLP_TRACES_PROTOCOL=http/json"], general, "traces use http/protobuf"),
-        (false, &["EXPORTER_OTLP_ENDPOINT=collector:4317"], None, "is no URL"),
+        (false, &["EXPORTER_OTLP_ENDPOINT=collector:4317"], None, "is not a URL"),
         (false, &["SERVICE_NAME=photos"], None, "no effect without traces.endpoint"),
         (true, &[RECEIVER], own, "because traces.endpoint is set"),
         (true, &["EXPORTER_OTLP_PROTOCOL=grpc"], own, "traces use http/protobuf"),

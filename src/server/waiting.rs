@@ -46,7 +46,7 @@ pub(crate) async fn wait_for_migration(config: &Config) -> Result<(), Error> {
     }
     let s3 = bind_for_now("S3", config.listen.address, http::server::bind)?;
     let admin = bind_for_now("admin", config.listen.admin_address, http::server::bind)?;
-    tracing::info!("waiting for the end of a migration to this database");
+    tracing::info!("waiting for a migration to this database to finish");
     tokio::select! {
         () = refuse(s3, false) => {}
         () = refuse(admin, true) => {}

@@ -111,7 +111,7 @@ fn the_standard_variables_start_and_shape_the_export() {
             ("OTEL_BSP_MAX_QUEUE_SIZE", "many"),
         ],
     );
-    assert!(server.log().contains("OTEL_BSP_MAX_QUEUE_SIZE=many is no number"), "{}", server.log());
+    assert!(server.log().contains("OTEL_BSP_MAX_QUEUE_SIZE=many is not a number"), "{}", server.log());
     assert_eq!(server.s3().get("/untraced").status, 404);
     assert_eq!(server.s3().request("GET", "/sampled").header("traceparent", PARENT).send().status, 404);
     let contains = |text: &str| {

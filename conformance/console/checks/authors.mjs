@@ -281,7 +281,7 @@ async function renewal(visitor) {
   await page.getByLabel("stolen").uncheck();
   await visitor.picture("renewal");
   await visitor.answer("Renew");
-  await visitor.until(async () => assert.deepEqual(await page.locator("tr", { hasText: "Ended" }).getByRole("link").allInnerTexts(), ["stolen"]));
+  await visitor.until(async () => assert.deepEqual(await page.locator("tr", { hasText: "No longer valid" }).getByRole("link").allInnerTexts(), ["stolen"]));
 }
 
 /** @param {Visitor} visitor */

@@ -93,7 +93,7 @@ async function limits(visitor) {
   const full = `${"x".repeat(999)}\n`.repeat(1000);
   await server.call("PUT", home, "gzip.txt", { body: gzipSync("packed"), headers: { "content-encoding": "gzip" } });
   await visitor.has({ "gbk.txt": Buffer.from("bbe1d2e9", "hex"), "wide.txt": Buffer.from("wide", "utf16le"), "over.txt": `${full}x`, "full.txt": full, "mixed.txt": "a\r\nb\n" });
-  for (const [name, text] of Object.entries({ gbk: "UTF-8", wide: "UTF-8", gzip: "UTF-8", over: "up to 1 MB", mixed: "several kinds of line ends" })) {
+  for (const [name, text] of Object.entries({ gbk: "UTF-8", wide: "UTF-8", gzip: "UTF-8", over: "up to 1 MB", mixed: "several kinds of line endings" })) {
     await visitor.act(`${name}.txt`, "Edit");
     await visitor.sees(text);
     assert.equal(await area(visitor).count(), Number(name === "mixed"));

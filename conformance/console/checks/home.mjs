@@ -107,8 +107,8 @@ async function trash(visitor) {
   await visitor.act("note.txt", "Restore");
   await visitor.lists("old.txt", "earlier.jpg");
   assert.equal(await server.text(person.home, "note.txt"), "note");
-  await visitor.act("old.txt", "Delete for good");
-  await visitor.answer("Delete for good");
+  await visitor.act("old.txt", "Delete permanently");
+  await visitor.answer("Delete permanently");
   await visitor.lists("earlier.jpg");
   await visitor.click("Empty the trash");
   await visitor.answer("Empty the trash");

@@ -33,7 +33,7 @@ async function pictures(visitor) {
   await take("uploads");
   await page.reload();
   await visitor.act("offer.pdf", "Share");
-  await visitor.sees("The link ends");
+  await visitor.sees("The link expires");
   await take("sharing");
   await page.keyboard.press("Escape");
   await visitor.signOut();

@@ -104,11 +104,11 @@ async function forgotten(visitor, server, receive) {
   const { link } = await receive(email, "reset");
   await guest.page.goto(link);
   await guest.sees("For the account mei");
-  await guest.sees("and the links and access keys that you created");
+  await guest.sees("and disables the links and access keys that you created");
   await guest.isAccessible();
   await submit(guest, { password: "Second-pass2", again: "Second-pass2" });
   await guest.sees("Your password is changed");
-  await guest.sees("Your links and access keys from the old password have ended.");
+  await guest.sees("Your links and access keys from the old password are disabled.");
   await (await guestAt(visitor, link)).sees("This link was used");
   await owner.page.reload();
   await owner.page.waitForSelector("input[name=id]");
@@ -116,7 +116,7 @@ async function forgotten(visitor, server, receive) {
   await again.click("My links");
   await again.sees("To use it again, choose “Change” and save.");
   for (const name of ["Actions", "Change", "Save"]) await again.click(name);
-  await again.page.getByText("Ended").waitFor({ state: "detached" });
+  await again.page.getByText("No longer valid").waitFor({ state: "detached" });
   await takenOver(again, server, receive);
 }
 

@@ -152,7 +152,7 @@ async function keys(visitor) {
   const status = async (/** @type {string} */ method) => (await server.send(method, person.home, "file", { credentials: { id, secret } })).status;
   assert.deepEqual([await status("GET"), await status("PUT"), await status("DELETE")], [200, 403, 403]);
   const row = page.locator("li", { hasText: id });
-  assert.match(await row.innerText(), /笔记本[^]*ends[^]*Limited by a policy/);
+  assert.match(await row.innerText(), /笔记本[^]*expires[^]*Limited by a policy/);
   const { keys: [{ expires }] } = await server.api("GET", "keys", undefined, person.credentials);
   assert.equal(Math.round((Date.parse(expires) - Date.now()) / 3_600_000), 7 * 24);
   await visitor.isAccessible();

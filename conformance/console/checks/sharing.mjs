@@ -87,7 +87,7 @@ async function folders(visitor) {
   await visitor.page.getByRole("dialog").getByRole("button", { name: "Delete link" }).click();
   await visitor.sees("You have not shared anything");
   await guest.page.reload();
-  await guest.sees("This link has ended");
+  await guest.sees("This link is no longer valid");
   await guest.context.close();
 }
 
@@ -110,7 +110,7 @@ async function passwordsAndLimits(visitor) {
   assert.ok(!guest.page.url().includes("sesame"));
   assert.equal(String((await download(guest, "Download")).content), "the plan");
   await guest.page.reload();
-  await guest.sees("This link has ended");
+  await guest.sees("This link is no longer valid");
   await guest.context.close();
 }
 

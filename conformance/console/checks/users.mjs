@@ -168,7 +168,7 @@ async function resetLink(administrator, server) {
   const person = await server.person("ada");
   const guest = await guestAt(administrator, server.url);
   await guest.click("Forgot your password?");
-  await guest.sees("Ask an administrator of this site for a link");
+  await guest.sees("Ask an administrator for a link");
   await administrator.go(`people/${person.name}`);
   await administrator.click("Link for a new password");
   await administrator.answer("Create link");

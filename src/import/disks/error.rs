@@ -76,7 +76,8 @@ pub enum DiskError {
     NoVersion(VersionName),
     /// Too many shards of a version are missing or damaged.
     #[error(
-        "{version} cannot be restored: {intact} of its {total} shards are intact, and {needed} are necessary"
+        "{version} cannot be reconstructed: {intact} of its {total} shards are intact, and {needed} are \
+         necessary"
     )]
     TooFewShards {
         /// The version.

@@ -181,7 +181,7 @@ fn session_policy(token: &str) -> Option<Value> {
 }
 
 fn parse<T: DeserializeOwned>(content: &[u8]) -> Result<T, String> {
-    serde_json::from_slice(content).map_err(|error| format!("it is no valid JSON: {error}"))
+    serde_json::from_slice(content).map_err(|error| format!("it is not valid JSON: {error}"))
 }
 
 #[cfg(test)]

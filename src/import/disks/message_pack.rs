@@ -82,7 +82,7 @@ impl<R: Read + Seek> Values<R> {
 
     fn advance(&mut self, count: u64) -> io::Result<()> {
         if count > self.length.saturating_sub(self.position) {
-            return Err(damaged("a length points behind the end of the file"));
+            return Err(damaged("a length points past the end of the file"));
         }
         self.position += count;
         Ok(())

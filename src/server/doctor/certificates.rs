@@ -18,10 +18,14 @@ pub(super) fn examine(settings: &Tls, now: Timestamp) -> Vec<Diagnosis> {
     let diagnoses = due.map(|expiry| {
         let path = expiry.path.display();
         let (tense, diagnose): (_, fn(_, String, _) -> _) = match expiry.valid_until <= now {
-            true => ("has ended, so clients refuse it", Diagnosis::error),
-            false => ("ends soon", Diagnosis::warning),
+            true => ("has expired, so clients refuse it", Diagnosis::error),
+            false => ("expires soon", Diagnosis::warning),
         };
-        diagnose("certificates", format!("the certificate in {path} {tense}"), "renew it (docs/guides/tls.md)")
+        diagnose(
+            "certificates",
+            format!("the certificate in {path} {tense}"),
+            "renew it (docs/guides/tls.md)",
+        )
     });
     diagnoses.collect()
 }

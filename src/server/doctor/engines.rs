@@ -21,7 +21,7 @@ pub(crate) fn examine(loaded: &Loaded) -> Vec<Diagnosis> {
         }
     };
     let mismatch = engines.mismatch.iter().map(|mismatch| {
-        let change = "correct storage.engines, or run `holdall engines adopt` to go on with this data and give up all later writes (docs/guides/engines.md)";
+        let change = "correct storage.engines, or run `holdall engines adopt` to continue with this data and lose all later writes (docs/guides/engines.md)";
         Diagnosis::error("engines", mismatch.clone(), change)
     });
     let diagnose = if config.storage.strict { Diagnosis::error } else { Diagnosis::warning };

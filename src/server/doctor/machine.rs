@@ -12,7 +12,8 @@ pub(super) fn examine_clock(is_synchronized: Option<bool>) -> Option<Diagnosis> 
     (is_synchronized == Some(false)).then(|| {
         Diagnosis::warning(
             "clock",
-            "no time service keeps the clock of this machine right; requests fail when it is 15 minutes wrong",
+            "no time service synchronizes the clock of this machine; requests fail when it is off by 15 \
+             minutes",
             "install chrony, or run: timedatectl set-ntp true",
         )
     })

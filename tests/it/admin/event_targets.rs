@@ -161,7 +161,7 @@ fn events_that_nobody_delivers_are_a_problem() {
     assert_eq!(process.s3().put("/photos?notification", rule()).status, 200);
     process.run_ok(&["job", "pause", "event-delivery"]);
     assert_eq!(process.s3().put("/photos/a", "").status, 200);
-    assert!(process.run(&["status"]).out.contains("1 event waits for the end of a pause"));
+    assert!(process.run(&["status"]).out.contains("1 event waits because delivery is paused"));
     process.run_ok(&["event-target", "remove", "hook", "--force"]);
     assert!(process.run(&["status"]).out.contains("there is no such target"));
     assert_eq!(process.s3().put("/photos?notification", "<NotificationConfiguration/>").status, 200);

@@ -364,7 +364,7 @@ fn unreadable_metadata_is_an_error() {
     }
     let error = deployment.try_check(false).unwrap_err();
     assert!(
-        error.contains("no metadata replica can be read") && error.contains("--rebuild-metadata"),
+        error.contains("no metadata replica can be read") && error.contains("metadata rebuild"),
         "{error}"
     );
     replicas().for_each(|replica| std::fs::rename(&replica, replica.with_file_name("meta.away")).unwrap());

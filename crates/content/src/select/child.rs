@@ -197,7 +197,7 @@ fn cause_of_death(status: Option<ExitStatus>, task: &ChildTask) -> Error {
         Some(FatalLimit::Memory) => format!("{} MiB of memory", task.memory_bytes >> 20),
         Some(FatalLimit::CpuTime) => format!("{} seconds of CPU time", cpu_seconds(task.object_bytes)),
         None => {
-            tracing::error!(?status, "the process for a query over Parquet has ended early");
+            tracing::error!(?status, "the process for a Parquet query exited early");
             return Error::new(ErrorCode::Busy);
         }
     };

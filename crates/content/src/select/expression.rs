@@ -263,7 +263,7 @@ impl Comparison {
             // CSV has no types, so a comparison with a number is a cast. An empty field has no value to cast.
             if matches!(row, Row::Record(_)) && !parsed.trim().is_empty() && Number::parse(parsed).is_none() {
                 let message =
-                    format!("The text '{}' is compared with a number, but is no number.", excerpt(parsed));
+                    format!("The text '{}' is compared with a number, but is not a number.", excerpt(parsed));
                 return Err(Error::with(ErrorCode::CastFailed, message));
             }
             // Values of different types are unequal, and neither is larger.

@@ -231,7 +231,7 @@ async fn start(task: &ThumbnailTask) -> Result<(AnsweringChild, pipe::Sender), T
     if task.program.is_some() {
         // A filter of the service manager can kill the child for its attempt.
         let line = (&mut child.output).lines().next_line().await?;
-        let refusal = line.unwrap_or_else(|| "the attempt to create one has ended the process".to_owned());
+        let refusal = line.unwrap_or_else(|| "the attempt to create one crashed the process".to_owned());
         if !refusal.is_empty() {
             child.process.check_not_killed().await?;
             return Err(ThumbnailError::NoSandbox(refusal));

@@ -128,7 +128,7 @@ fn compose(kind: MailKind, (site, url): (&str, &str), mailed: &MailedToken) -> N
         (MailKind::Reset, _) => (
             "Choose a new password",
             format!(
-                "Open this link within one hour to choose a new password for the user {user} of {site}:\n\n{url}#/reset/{token}\n\nA new password ends your sessions, and the links and access keys that you made with the old one.\n\nIf you did not ask for this, ignore this mail. Your password stays as it is.\n"
+                "Open this link within one hour to choose a new password for the user {user} of {site}:\n\n{url}#/reset/{token}\n\nA new password signs you out everywhere, and disables the links and access keys that you created with the old one.\n\nIf you did not ask for this, ignore this mail. Your password stays as it is.\n"
             ),
         ),
         (MailKind::AddressChange, "zh") => (
@@ -140,7 +140,7 @@ fn compose(kind: MailKind, (site, url): (&str, &str), mailed: &MailedToken) -> N
         (MailKind::AddressChange, _) => (
             "Your e-mail address is being changed",
             format!(
-                "Somebody has asked to replace or remove this address of the user {user} of {site}.\n\nIf it was not you, change your password and check your address, or ask an administrator:\n\n{url}\n"
+                "Someone has asked to replace or remove this address of the user {user} of {site}.\n\nIf it was not you, change your password and check your address, or ask an administrator:\n\n{url}\n"
             ),
         ),
         (MailKind::Approval, "zh") => {

@@ -112,7 +112,7 @@ async fn create_key(call: &Call<'_>) -> Result<Value, Error> {
     }
     let future = |text: String| parse_iso(&text).filter(|time| *time > call.service.iam().now());
     let expires = expires
-        .map(|text| future(text).ok_or_else(|| invalid("The end of a key is a time in the future.")))
+        .map(|text| future(text).ok_or_else(|| invalid("The expiry date of a key must be in the future.")))
         .transpose()?;
     let input = CreateAccessKeyInput { name, policy, expires, ..CreateAccessKeyInput::default() };
     let created = access_key::create(&iam, &owner(user.as_deref(), &iam)?, &input).await?;

@@ -23,7 +23,7 @@ const QUEUED: BudgetLimits = BudgetLimits {
     share: 256,
     requests: usize::MAX,
     wait: Duration::from_secs(30),
-    refusal: "The server is overloaded: requests already wait for 30 seconds. Send fewer requests at once.",
+    refusal: "The server is overloaded: requests have been waiting for 30 seconds. Send fewer requests at once.",
 };
 
 /// Time after which a request no longer counts. It may wait for a slow client, or copy a large object.

@@ -290,7 +290,7 @@ impl Broker for Mqtt {
             None => self.negotiate(address).await,
         };
         outcome.map_err(|error| match error {
-            NotConnected::OtherVersion => "the broker lacks this version of MQTT".to_owned(),
+            NotConnected::OtherVersion => "the broker does not support this version of MQTT".to_owned(),
             NotConnected::Closed => "the broker has closed the connection without an answer".to_owned(),
             NotConnected::Failed(reason) => reason,
         })
@@ -322,7 +322,7 @@ impl Broker for Mqtt {
 }
 
 fn broken(error: &io::Error) -> BrokerError {
-    BrokerError::Broken(format!("the connection has ended before the confirmation: {error}"))
+    BrokerError::Broken(format!("the connection closed before the confirmation: {error}"))
 }
 
 /// Returns the meaning of a reason code. Those below 6 are the errors of a connection in MQTT 3.1.1.

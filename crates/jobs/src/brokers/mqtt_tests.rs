@@ -82,7 +82,7 @@ async fn a_broker_that_was_starting_gets_version_5() {
 async fn a_refused_connection_is_explained_and_not_tried_with_the_old_version() {
     let cases: [(&'static [&'static [u8]], &str, &str); 3] = [
         (&[&[0x20, 3, 0, 0x86, 0], ACCEPTED_V3], "", "wrong user name or password"),
-        (&[&[0x20, 2, 0, 1], ACCEPTED_V3], "?version=5", "lacks this version"),
+        (&[&[0x20, 2, 0, 1], ACCEPTED_V3], "?version=5", "does not support this version"),
         (&[&[0x20, 5, 0, 0, 2, 0x24, 0], ACCEPTED_V3], "", "quality of service 0"),
     ];
     for (answers, query, part) in cases {

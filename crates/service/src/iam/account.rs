@@ -86,7 +86,10 @@ pub(crate) async fn create_with_ids(
             && id != MAIN_CANONICAL_ID
     };
     if given == Some(AccountId::MAIN) || !canonical.is_none_or(is_canonical) {
-        return Err(Error::with(ErrorCode::ValidationError, "The ids are not those of a further account."));
+        return Err(Error::with(
+            ErrorCode::ValidationError,
+            "The ids are not those of an additional account.",
+        ));
     }
     call.change(async |transaction| {
         let mut bytes = [0; 40];

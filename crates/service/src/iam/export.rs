@@ -231,7 +231,8 @@ impl IamService {
             () => {
                 if !is_of_root {
                     export.leave_out(
-                        "links from access keys to the keys that created them, so a revocation ends only one",
+                        "links from access keys to the keys that created them, so revoking a key does not \
+                         revoke the keys that it created",
                     );
                 }
                 let mut entry = Key::exported(

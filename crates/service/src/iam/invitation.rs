@@ -309,7 +309,7 @@ pub async fn read_usable(
 }
 
 fn ended() -> Error {
-    let message = "The invitation was used or revoked, or its time is over. Ask for a new one.";
+    let message = "The invitation was used or revoked, or has expired. Ask for a new one.";
     Error::with(ErrorCode::NoSuchEntity, message)
 }
 

@@ -52,7 +52,7 @@ async fn revoke_credentials(
         if user.id != user_id {
             return Err(Error::with(
                 ErrorCode::EntityAlreadyExists,
-                "Another user has got this name meanwhile.",
+                "Another user has taken this name in the meantime.",
             ));
         }
         let keys = access_key::ids(transaction, name).await?;

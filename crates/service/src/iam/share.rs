@@ -383,7 +383,7 @@ impl IamService {
         match self.store.restores().is_restoring(bucket, key).await? {
             true => Err(Error::with(
                 ErrorCode::InvalidRequest,
-                "Earlier files are being restored here. Share it when that has ended.",
+                "Earlier files are being restored here. Share it when the restore has finished.",
             )),
             false => Ok(()),
         }

@@ -236,7 +236,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
     });
     // The user is gone, so the call could not be repeated after an error.
     if let Err(error) = deleted.await?.abort_uploads(call.service).await {
-        tracing::warn!(%error, %name, "uploads through the links of a deleted user stay open until a lifecycle rule ends them");
+        tracing::warn!(%error, %name, "uploads through the links of a deleted user stay open until a lifecycle rule aborts them");
     }
     Ok(())
 }

@@ -151,7 +151,7 @@ pub(super) struct Content {
 impl ByteSource for Content {
     fn poll_chunk(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Bytes, BodyError>>> {
         self.body.as_mut().poll_next(cx).map_err(|reason| {
-            tracing::warn!(reason, "the old server broke off the source of a copy");
+            tracing::warn!(reason, "the old server aborted the transfer of a copy's source");
             BodyError::new(ErrorCode::ServiceUnavailable, "The old server has the source, and broke it off.")
         })
     }

@@ -42,7 +42,7 @@ pub(super) const BODIES_IN_TRANSIT: BudgetLimits = BudgetLimits {
     share: WHOLE_QUOTA,
     requests: usize::MAX,
     wait: Duration::from_secs(30),
-    refusal: "Your uploads that are under way already have the size of the bucket's quota. Try again when they have ended.",
+    refusal: "Your uploads in progress already fill the bucket's quota. Try again when they have finished.",
 };
 
 /// Place of a body in its bucket.

@@ -365,7 +365,7 @@ impl VolumeSlot {
     pub(super) fn record_write(&self, is_late: bool, since: Instant) {
         match self.lag.record(is_late, since, timer::now()) {
             Some(LagChange::Suspended) => {
-                tracing::warn!(volume = %self.id, path = %self.path.display(), "writes go on without a slow volume");
+                tracing::warn!(volume = %self.id, path = %self.path.display(), "writes continue without a slow volume");
             }
             Some(LagChange::Resumed) => tracing::info!(volume = %self.id, "a slow volume keeps pace again"),
             None => {}

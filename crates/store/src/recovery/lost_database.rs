@@ -47,7 +47,7 @@ pub async fn lost_buckets(
     }
     for (id, task) in store.restores().list().await? {
         if task.ended.is_none() && task.error.is_none() && is_lost(task.bucket_id) {
-            return refuse(format!("a restore writes to this database; run `holdall restore --cancel {id}`"));
+            return refuse(format!("a restore writes to this database; run `holdall restore cancel {id}`"));
         }
     }
     let mut lost = Vec::new();

@@ -17,7 +17,7 @@ impl Sites<'_> {
         }
         let ended = self.store.sharing().end_unbound_shares().await?;
         if ended > 0 {
-            tracing::warn!(ended, "shares of deleted team folders were ended");
+            tracing::warn!(ended, "shares of deleted team folders were revoked");
         }
         if role.state.is_some_and(|state| state.term > 1) {
             change_targets(self.store, |state| state.demand(DuePass::Promotion)).await?;

@@ -153,7 +153,7 @@ impl<'a> SharedEngineCalls<'a> {
         };
         self.inspect_engines(url).await?;
         if is_incoming(database).await? {
-            return Err(Error::unavailable("a migration to this database has not ended"));
+            return Err(Error::unavailable("a migration to this database has not finished"));
         }
         let mut reconciled = Vec::new();
         if !databases.is_single() {
@@ -166,14 +166,14 @@ impl<'a> SharedEngineCalls<'a> {
             && let Some(example) = self.store.maintenance().check_rows(1).await?.examples.first()
         {
             return Err(Error::unavailable(format!(
-                "the database is incomplete, as after a restore that broke off: {example}. Restore it again"
+                "the database is incomplete, as after an interrupted restore: {example}. Restore it again"
             )));
         }
         if !databases.is_single() {
             let ended = self.store.sharing().end_unbound_grants().await?;
             reconciled.extend((ended > 0).then(|| {
                 format!(
-                    "shares and links that the database of their bucket does not know were ended: {ended}"
+                    "shares and links that the database of their bucket does not know were revoked: {ended}"
                 )
             }));
         }

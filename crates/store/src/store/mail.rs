@@ -232,7 +232,7 @@ impl<'a> MailQueue<'a> {
     fn seal(self, NewMail { to, subject, text, .. }: &NewMail) -> Result<Vec<u8>, Error> {
         let failed = |reason: String| Error::internal("queue a mail", reason);
         if subject.len() + text.len() > CONTENT_BYTES_MAX || !crate::config::site::is_mail_address(to) {
-            return Err(failed("it is too long, or its recipient is no e-mail address".to_owned()));
+            return Err(failed("it is too long, or its recipient is not an e-mail address".to_owned()));
         }
         let subject = subject.replace(char::is_control, " ");
         let json = serde_json::to_vec(&MailContent { to: to.clone(), subject, text: text.clone() });

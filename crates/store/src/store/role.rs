@@ -160,7 +160,7 @@ impl RoleGuard<'_> {
             return if is_standby {
                 Ok(())
             } else {
-                Err(Error::unavailable("this site is no standby any more"))
+                Err(Error::unavailable("this site is no longer a standby"))
             };
         }
         if transaction.changed_rows().any(recovery::needs_primary) {

@@ -371,7 +371,7 @@ impl<'a> UploadTable<'a> {
             && self.store.new_inline_id().as_bytes()[15].is_multiple_of(16)
             && let Err(error) = Box::pin(self.store.charges().trim_ended_uploads(bucket)).await
         {
-            tracing::warn!(%error, "the rows of ended uploads cannot be deleted; the sweep will delete them");
+            tracing::warn!(%error, "the rows of finished uploads cannot be deleted; the sweep will delete them");
         }
     }
 

@@ -225,8 +225,8 @@ impl<'a> Volumes<'a> {
         let lost =
             owner.map_or_else(|| format!("the part {blob} is missing or damaged"), |owner| owner.to_string());
         let reason = format!(
-            "the volume {volume} is unreachable and may be needed, because {lost}. Mount an absent disk first. If none will \
-             return, replace the volume with force, which gives up its data"
+            "the volume {volume} is unreachable and may be needed, because {lost}. Mount an absent disk \
+             first. If none will return, replace the volume with force, which loses its data"
         );
         Err(MembershipError::Path { path: path.to_owned(), reason })
     }

@@ -124,7 +124,8 @@ impl BucketClient {
         };
         self.send("GET", name, Some(&(0..1)), &[]).await.map_err(|error| match error.code() {
             "InvalidObjectState" => ClientError::Setup(format!(
-                "objects of the class {class} cannot be read at once; change archive.remote_storage_class"
+                "objects of the class {class} cannot be read immediately; change \
+                 archive.remote_storage_class"
             )),
             _ => error,
         })?;
@@ -208,7 +209,7 @@ impl BucketClient {
             return Ok((names, None));
         }
         let next = page.text_of("NextContinuationToken").filter(|next| *next != token);
-        let stuck = || ClientError::Unavailable("the listing does not reach its end".to_owned());
+        let stuck = || ClientError::Unavailable("the listing never finishes".to_owned());
         Ok((names, Some(next.ok_or_else(stuck)?.to_owned())))
     }
 }

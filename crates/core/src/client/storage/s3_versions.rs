@@ -41,9 +41,7 @@ impl BucketClient {
                 after = match next {
                     None => return Ok(all),
                     next if next == after => {
-                        return Err(ClientError::Unavailable(
-                            "the listing does not reach its end".to_owned(),
-                        ));
+                        return Err(ClientError::Unavailable("the listing never finishes".to_owned()));
                     }
                     next => next,
                 };

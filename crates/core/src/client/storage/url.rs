@@ -29,7 +29,7 @@ pub fn remote_bucket(
 fn bucket_name(text: &str) -> Result<String, String> {
     match BucketName::new(text) {
         Ok(_) => Ok(text.to_owned()),
-        Err(_) => Err(format!("{text:?} is no valid bucket name")),
+        Err(_) => Err(format!("{text:?} is not a valid bucket name")),
     }
 }
 
@@ -41,7 +41,7 @@ pub fn google_bucket_name(text: &str) -> Result<String, String> {
         && text.ends_with(is_plain)
         && text.chars().all(|char| is_plain(char) || "-_.".contains(char))
         && text.split('.').all(|label| (1..=63).contains(&label.len()));
-    if is_valid { Ok(text.to_owned()) } else { Err(format!("{text:?} is no valid bucket name")) }
+    if is_valid { Ok(text.to_owned()) } else { Err(format!("{text:?} is not a valid bucket name")) }
 }
 
 /// Checks a host name or address with an optional port.
@@ -55,7 +55,7 @@ pub fn endpoint(text: &str) -> Result<&str, String> {
     match host {
         Some(host) if !host.is_empty() && host.bytes().all(is_allowed) => Ok(text),
         _ => Err(format!(
-            "{text:?} is no valid endpoint: a host name or address is needed, and an optional port"
+            "{text:?} is not a valid endpoint: a host name or address is needed, and an optional port"
         )),
     }
 }

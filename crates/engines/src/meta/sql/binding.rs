@@ -124,7 +124,7 @@ pub(super) fn request_key() -> RowKey {
 
 /// Reads the mark of a part store.
 pub(super) async fn read_stored(store: &dyn MarkStore) -> Result<Result<Mark, Mismatch>, Error> {
-    let bytes = store.read().await.map_err(|reason| Error::database("read", "the mark", &reason))?;
+    let bytes = store.read().await.map_err(|reason| Error::database("read", "the fencing token", &reason))?;
     Ok(bytes.map_or(Err(Mismatch::NoMark), |bytes| Mark::decode(&bytes)))
 }
 
@@ -178,7 +178,8 @@ impl EngineBinding {
 
     fn note_loss(&self) {
         tracing::warn!(
-            "the part store had an older mark than a server has written to it, so the scrub verifies all parts"
+            "the part store had an older fencing token than a server has written to it, so the scrub \
+             verifies all parts"
         );
         let mut losses = self.losses.lock();
         *losses = [losses[1], Some(timer::now())];
@@ -321,10 +322,13 @@ impl Engine {
         match self.commit(transaction).await {
             Ok(_) => {}
             Err(CommitError::Conflict { .. }) => return Ok(false),
-            Err(error) => return Err(Error::database("write", "the mark", &error.to_string())),
+            Err(error) => return Err(Error::database("write", "the fencing token", &error.to_string())),
         }
         failpoint!("meta::binding::before_store");
-        store.write(mark.encode()).await.map_err(|reason| Error::database("write", "the mark", &reason))?;
+        store
+            .write(mark.encode())
+            .await
+            .map_err(|reason| Error::database("write", "the fencing token", &reason))?;
         Ok(true)
     }
 
@@ -419,7 +423,7 @@ impl Engine {
         loop {
             let _ = timeout(TICK, binding.wake.notified()).await;
             if let Err(error) = self.mark_changes(binding, MARK_INTERVAL).await {
-                tracing::debug!(%error, "the next mark could not be written");
+                tracing::debug!(%error, "the next fencing token could not be written");
             }
             if binding.write_failure().is_some() {
                 // Another server may have written the mark. After an error, the failure stands.

@@ -324,7 +324,8 @@ impl SqlMetadataStore {
         let rival = |host| format!("{host} is a second primary: stop it, or make it a standby");
         let mut doubts: Vec<String> = engine.trust.rivals().into_iter().map(rival).collect();
         doubts.extend(binding.filter(|binding| binding.is_losing_marks()).map(|_| {
-            "the part store loses marks that servers write to it: check that all servers use the same one"
+            "the part store loses fencing tokens that servers write to it: check that all servers use the \
+             same one"
                 .to_owned()
         }));
         let hold = binding.map(|binding| binding.own.lock().delete_from);
@@ -395,11 +396,11 @@ impl Engine {
                 Ok(Ok(false)) => return Ok(false),
                 // A server must start with a full part store, and while commits wait, so that its users can read.
                 _ if marks.know_store(url) => {
-                    tracing::warn!("the mark of the deployment could not be written; the server tries again");
+                    tracing::warn!("the fencing token could not be written; the server will retry");
                     self.note_change();
                 }
                 Ok(Err(error)) => return Err(error),
-                Err(_) => return Err(Error::database("write", "the mark", "no answer")),
+                Err(_) => return Err(Error::database("write", "the fencing token", "no answer")),
             }
         }
         binding.has_joined.store(true, Ordering::Release);

@@ -97,9 +97,9 @@ impl Mismatch {
         match self {
             Self::OtherDeployment | Self::NoTables | Self::NewerFormat => self.to_string(),
             _ => format!(
-                "{self}. Nothing was changed. If this is a mistake, correct storage.engines. To look at this data \
-                 read-only, run `holdall serve --trial`. To go on with it for good, stop all servers and run `holdall engines \
-                 adopt`"
+                "{self}. Nothing was changed. If this is a mistake, correct storage.engines. To look at \
+                 this data read-only, run `holdall serve --trial`. To use it permanently, stop all servers \
+                 and run `holdall engines adopt`"
             ),
         }
     }

@@ -98,7 +98,7 @@ async fn check_keys(link: &Link) -> Result<(), Error> {
     );
     let missing = link.texts(&query).await.map_err(|error| failure("open", &error))?.join(", ");
     let reason = format!(
-        "it is incomplete, as after a restore that broke off; these tables or their primary keys are missing: {missing}"
+        "it is incomplete, as after an interrupted restore; these tables or their primary keys are missing: {missing}"
     );
     if missing.is_empty() { Ok(()) } else { Err(Error::database("open", "the database", &reason)) }
 }

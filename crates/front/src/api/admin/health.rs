@@ -40,7 +40,7 @@ pub(super) fn blob_problems(redundancy: &Redundancy, weaker: u64, jobs: &[Job]) 
     }
     if weaker > 0 {
         let weaker = count(weaker, "blob has", "blobs have");
-        let remedy = if is_recoding(jobs) { "if the running job recode leaves some, run" } else { "run" };
+        let remedy = if is_recoding(jobs) { "if the running recode job leaves some, run" } else { "run" };
         reasons.push(format!(
             "{weaker} a lower parity than the settings ask for: {remedy} `holdall job start recode`"
         ));
@@ -84,10 +84,9 @@ pub(super) fn volume_problems(Volume { path, health, reason, metadata, .. }: &Vo
 /// Returns the reason of a server without a parity, if `coded` blobs have shards. A forgotten option would fill the disks.
 pub(super) fn missing_parity(coded: u64, jobs: &[Job]) -> Option<String> {
     let effect = match is_recoding(jobs) {
-        true => {
-            "the job recode turns them into copies: if you do not want this, restart the server with --parity"
-                .to_owned()
-        }
+        true => "the recode job turns them into copies: if you do not want this, restart the server with \
+             --parity"
+            .to_owned(),
         false => format!("new data gets copies: {PARITY_REMEDY}"),
     };
     let blobs = count(coded, "blob has", "blobs have");
@@ -100,7 +99,7 @@ pub(super) fn outdated_count(redundancy: &Redundancy, jobs: &[Job]) -> Option<St
     let is_newer =
         |job: &Job| job.name == "recode" && job.state == "idle" && job.last_finished > redundancy.last_census;
     let remark =
-        "the job recode has ended since the blobs were counted: wait for the new count before you act";
+        "the recode job has finished since the blobs were counted: wait for the new count before you act";
     (redundancy.last_census.is_some() && jobs.iter().any(is_newer)).then(|| remark.to_owned())
 }
 
@@ -129,8 +128,8 @@ pub(super) fn part_problems(redundancy: &Redundancy) -> Vec<String> {
     let mut reasons = Vec::new();
     if redundancy.lost > 0 {
         reasons.push(format!(
-            "{} missing or damaged: restore them in the part store and run `holdall job start repair`, or delete their \
-             objects; `holdall check` lists all",
+            "{} missing or damaged: put them back in the part store and run `holdall job start repair`, or \
+             delete their objects; `holdall check` lists all",
             count(redundancy.lost, "part is", "parts are")
         ));
     }
@@ -171,7 +170,7 @@ pub(super) fn paused_events(targets: &[EventTarget], jobs: &[Job]) -> Option<Str
     let waiting: u64 = targets.iter().map(|target| target.waiting).sum();
     (is_paused && waiting > 0).then(|| {
         let waiting = count(waiting, "event waits", "events wait");
-        format!("{waiting} for the end of a pause: run `holdall job resume event-delivery`")
+        format!("{waiting} because delivery is paused: run `holdall job resume event-delivery`")
     })
 }
 

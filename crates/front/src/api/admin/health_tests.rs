@@ -113,7 +113,7 @@ fn shards_without_a_parity_are_a_reason() {
     let idle = missing_parity(2, &[job("recode")]).unwrap();
     assert!(idle.starts_with("2 blobs have shards") && idle.ends_with(PARITY_REMEDY), "{idle}");
     let running = missing_parity(2, &[ran("recode", "running", "2026-01-02", "2026-01-01")]).unwrap();
-    assert!(running.contains("the job recode turns them into copies"), "{running}");
+    assert!(running.contains("the recode job turns them into copies"), "{running}");
 }
 
 #[test]

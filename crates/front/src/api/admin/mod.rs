@@ -217,7 +217,7 @@ pub fn start(
         Ok(handle) => Ok(Admin { handle, thread }),
         Err(_) => Err(join(thread)
             .err()
-            .unwrap_or_else(|| io::Error::other("the admin listener ended during its start"))),
+            .unwrap_or_else(|| io::Error::other("the admin listener stopped during startup"))),
     }
 }
 

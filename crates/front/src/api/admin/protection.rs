@@ -30,7 +30,7 @@ pub const STALLED_DRAIN: &str = "files cannot be moved from the draining volume"
 
 /// Advice while a volume is absent or has failed.
 const VOLUME_REMEDY: &str =
-    "if a disk is lost for good, run `holdall volume replace OLD NEW` (docs/guides/volumes.md)";
+    "if a disk is permanently lost, run `holdall volume replace OLD NEW` (docs/guides/volumes.md)";
 
 /// Protection and space of a deployment on volumes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

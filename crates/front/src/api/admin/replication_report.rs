@@ -168,8 +168,12 @@ fn problems(
     }
     let copies =
         target.pass.as_ref().is_some_and(|pass| pass.ended.is_none() && (!pass.compare || pass.repair));
-    let why =
-        state.pass.error.as_ref().map(|error| format!(", but cannot go on now: {error}")).unwrap_or_default();
+    let why = state
+        .pass
+        .error
+        .as_ref()
+        .map(|error| format!(", but cannot continue now: {error}"))
+        .unwrap_or_default();
     if state.due.iter().any(|due| matches!(due, DuePass::Compare | DuePass::Repair)) {
         problems.push(format!("{url} may have lost copies of {bucket}; the server compares both sides{why}"));
     } else if copies || !state.due.is_empty() {
@@ -178,8 +182,9 @@ fn problems(
     if state.differences > 0 {
         let differences = count(state.differences, "difference", "differences");
         problems.push(format!(
-            "the last comparison of {bucket} and {url} found {differences}. `holdall replication verify {id}` shows them; with --repair, it \
-             copies again and repeats deletions. `holdall replication failures {id} --drop` accepts them"
+            "the last comparison of {bucket} and {url} found {differences}. `holdall replication verify \
+             {id}` shows them; with --repair, it copies again and repeats deletions. `holdall replication \
+             discard {id}` accepts them"
         ));
     }
     problems
@@ -228,6 +233,6 @@ pub(super) async fn drop_failures(request: &AdminRequest<'_>) -> Result<DroppedF
         .job_state()
         .change_replication_state(&target.id, |state, _| (state.differences, state.was_restored) = (0, false))
         .await?;
-    tracing::warn!(target = target.arn(), dropped, "an operator has given up changes that were not copied");
+    tracing::warn!(target = target.arn(), dropped, "an operator discarded changes that were not copied");
     Ok(DroppedFailures { dropped })
 }

@@ -204,7 +204,10 @@ async fn event_target_document(
     let last_error = delivery.last_error.or(aside.reason).map(|reason| match aside.refused {
         0 => reason,
         count => {
-            format!("{reason} ({count} refused; `holdall event-target refused {}` lists them)", definition.id)
+            format!(
+                "{reason} ({count} refused; `holdall event-target failures {}` lists them)",
+                definition.id
+            )
         }
     });
     Ok(wire::EventTarget {

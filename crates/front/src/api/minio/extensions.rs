@@ -54,7 +54,7 @@ pub(crate) fn refuse_header(request: &Request<'_>, operation: Operation, name: &
         }
         // Without the meaning of these headers, a new delete marker would look like the deletion of a version.
         REPLICATION | "x-minio-source-deletemarker" | "x-minio-source-replication-check" => {
-            "Holdall is no target for MinIO's replication. `holdall import` copies from MinIO, and can be repeated."
+            "Holdall cannot be a target of MinIO's replication. `holdall import` copies from MinIO, and can be repeated."
         }
         _ => return Ok(()),
     };

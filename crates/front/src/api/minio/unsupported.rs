@@ -50,7 +50,10 @@ const INSTEAD: &[(&str, &str)] = &[
     ("describe-job", BATCH),
     ("cancel-job", BATCH),
     ("temporary-account-info", "the server keeps no list of temporary credentials"),
-    ("revoke-tokens", "temporary credentials end when their user is disabled or gets another secret key"),
+    (
+        "revoke-tokens",
+        "temporary credentials are revoked when their user is disabled or gets another secret key",
+    ),
     ("site-replication", "`holdall replication add` copies a bucket to another server"),
     ("replication", "`holdall replication list` shows what waits"),
     ("tier", "HOLDALL_ARCHIVE_ENDPOINT sets the server for archived objects"),

@@ -415,7 +415,10 @@ async fn curl_gets_the_file_and_a_continued_download_counts_once() {
     assert_eq!(server.uses().await, 1);
     assert_eq!(get(&[CURL]).await.status, 200);
     let refused = get(&[CURL]).await;
-    assert_eq!((refused.status, refused.text()), (404, "This link has ended, or it never existed.\n"));
+    assert_eq!(
+        (refused.status, refused.text()),
+        (404, "This link has expired, was revoked, or never existed.\n")
+    );
     assert_eq!(get(&[CURL, ("range", "bytes=0-")]).await.status, 206);
     assert_eq!((server.uses().await, server.visit(&link).await.0), (2, 404));
     assert_eq!(server.on_console(None, "GET", "/-/s/none", &[CURL], b"").await.status, 404);

@@ -62,8 +62,8 @@ const OTHER_NULL: &str = "the target has another object from before versioning w
                           version `null` by its id to a key of your choice, check the copy, and then delete that version";
 
 /// Reason why a repair has no effect.
-const NOT_REPLACED: &str = "the target keeps its different copy, although it has got this version again. Delete that \
-                            version at the target, and repair again";
+const NOT_REPLACED: &str = "the target keeps its different copy, although it has received this version \
+                            again. Delete that version at the target, and repair again";
 
 /// Boxed future of [`ContentKeys::data_key`].
 pub type DataKeyFuture<'a> = Pin<Box<dyn Future<Output = Result<DataKey, String>> + 'a>>;

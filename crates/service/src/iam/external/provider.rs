@@ -120,7 +120,8 @@ impl OpenIdProvider {
             (_, Some((_, reason))) => return Err(reason.clone()),
             _ => {}
         }
-        cache.attempt = Some((now, format!("the last request to {} did not end", self.settings.config_url)));
+        cache.attempt =
+            Some((now, format!("the last request to {} did not finish", self.settings.config_url)));
         let fetched = self.fetch().await.map(Arc::new);
         cache.attempt = Some((now, fetched.as_ref().err().cloned().unwrap_or_default()));
         Ok(Arc::clone(&cache.documents.insert((now, fetched?)).1))

@@ -149,7 +149,7 @@ async fn leave_for_app(
 ) -> Result<(), Error> {
     let (call, row) = (transaction.call, identity_keys::app_grant(digest));
     if transaction.read::<AppGrant>(row.clone()).await?.is_some() {
-        return Err(Error::with(ErrorCode::EntityAlreadyExists, "This app has got access already."));
+        return Err(Error::with(ErrorCode::EntityAlreadyExists, "This app already has access."));
     }
     let (service, now) = (call.service, call.service.now());
     for (old, grant) in transaction.scan::<AppGrant>(identity_keys::app_grant(""), GRANTS_CHECKED).await? {
@@ -166,7 +166,7 @@ async fn leave_for_app(
 /// Ends an app password of the caller.
 pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
     edit(call, async |_, passwords| match passwords.extract_if(.., |password| password.id == id).count() {
-        0 => Err(Error::with(ErrorCode::NoSuchEntity, "The app password has ended.")),
+        0 => Err(Error::with(ErrorCode::NoSuchEntity, "The app password is no longer valid.")),
         _ => Ok(()),
     })
     .await

@@ -63,7 +63,7 @@ pub async fn end(call: &IamContext<'_>, started: Timestamp) -> Result<(), Error>
             current(transaction.read(row.clone()).await?, login.ended_sessions, call.service.clock.now());
         let is_listed = list.open.extract_if(.., |session| session.started == started).count() > 0;
         if !is_listed && own != Some(started) {
-            return Err(Error::with(ErrorCode::NoSuchEntity, "The session has ended."));
+            return Err(Error::with(ErrorCode::NoSuchEntity, "The session is no longer valid."));
         }
         list.ended.push(started);
         login.ended_sessions += u32::from(list.ended.len() > ENDED_MAX);

@@ -26,7 +26,7 @@ pub(super) struct UserToken<T> {
 
 /// Returns the error for a token that cannot be used.
 pub(super) fn ended() -> Error {
-    Error::with(ErrorCode::NoSuchEntity, "The link was used, or its time is over. Ask for a new one.")
+    Error::with(ErrorCode::NoSuchEntity, "The link was already used, or has expired. Ask for a new one.")
 }
 
 impl IamService {

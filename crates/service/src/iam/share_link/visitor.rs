@@ -59,7 +59,7 @@ pub(crate) fn counted_at(caller: &Caller) -> Option<Timestamp> {
 
 /// Returns the error for a link that cannot be used any more, or never existed.
 pub fn link_ended() -> Error {
-    Error::with(ErrorCode::NoSuchEntity, "This link has ended, or it never existed.")
+    Error::with(ErrorCode::NoSuchEntity, "This link has expired, was revoked, or never existed.")
 }
 
 impl IamService {

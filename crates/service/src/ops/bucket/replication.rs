@@ -175,8 +175,8 @@ fn check_versioning(row: &records::Bucket) -> Result<(), Error> {
 
 fn unknown_target(arn: &str) -> Error {
     let message = format!(
-        "Destination bucket must exist: {arn} is no replication target of this bucket. An administrator can add it with \
-         `holdall replication add`."
+        "Destination bucket must exist: {arn} is not a replication target of this bucket. An administrator \
+         can add it with `holdall replication add`."
     );
     Error::with(ErrorCode::InvalidRequest, message)
 }

@@ -62,7 +62,7 @@ const CACHE_ENTRIES_MAX: usize = 4096;
 const PROBE: &str = "AA==";
 
 const TOKEN_REFUSED: &str =
-    "it refuses the token, which has ended, was revoked, or does not have the policy `default`";
+    "it refuses the token, which has expired, was revoked, or does not have the policy `default`";
 
 /// Client of the transit engine. Data keys are sent to the engine to be sealed and opened. The keys that seal
 /// them never leave it.
@@ -181,7 +181,7 @@ impl KeyService for Vault {
             if let TokenStatus::Ending(ends) = &token {
                 tracing::warn!(
                     ends,
-                    "the Vault token cannot be renewed any further; replace it before it ends"
+                    "the Vault token cannot be renewed any further; replace it before it expires"
                 );
             }
             match (token, self.try_last_key().await) {

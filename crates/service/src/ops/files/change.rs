@@ -498,6 +498,6 @@ impl FileLayer<'_> {
             self.store().file_tasks().dismiss(file_keys::task(&self.caller.user_id(), id)).await?;
         is_deleted
             .then_some(())
-            .ok_or_else(|| Error::with(ErrorCode::NoSuchEntity, "No task with this id has ended."))
+            .ok_or_else(|| Error::with(ErrorCode::NoSuchEntity, "No task with this id has finished."))
     }
 }

@@ -32,7 +32,7 @@ impl FileLayer<'_> {
             true => Ok(()),
             false => Err(Error::with(
                 ErrorCode::AccessDenied,
-                "This was shared with you without the right to make links.",
+                "This was shared with you without permission to create links.",
             )),
         }
     }

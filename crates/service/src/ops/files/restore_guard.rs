@@ -17,8 +17,9 @@ impl FileLayer<'_> {
             let Some(deleted) = self.first_deletion_in(task, folder).await? else { continue };
             if store.trash().is_newer_folder(bucket, folder, deleted).await? {
                 let message = format!(
-                    "The shared folder {folder:?} has got its name after the deletion, and others would see what returns to it. \
-                     Rename that folder or end its links and shares, and restore again."
+                    "The shared folder {folder:?} was given its name after the deletion, and others would \
+                     see what is restored to it. Rename that folder or revoke its links and shares, and \
+                     restore again."
                 );
                 return Err(Error::with(ErrorCode::InvalidRequest, message));
             }

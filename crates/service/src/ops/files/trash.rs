@@ -244,8 +244,8 @@ impl FileLayer<'_> {
         self.require_purge(&bucket)?;
         // The empty key also makes room in a full trash, which has the entries from before the versioning.
         if has_versions(&bucket)? && !(keys == [""] && is_trash_full(self.store(), &bucket.row).await?) {
-            let message =
-                "This place keeps all versions of its files. Only an administrator can delete them for good.";
+            let message = "This place keeps all versions of its files. Only an administrator can delete them \
+                 permanently.";
             return Err(Error::with(ErrorCode::InvalidBucketState, message));
         }
         for path in keys.iter().collect::<BTreeSet<_>>() {
@@ -309,7 +309,7 @@ impl FileLayer<'_> {
         if !sign_in.is_some_and(|sign_in| matches!(sign_in.method, SignInMethod::Password { .. })) {
             return Err(Error::with(
                 ErrorCode::AccessDenied,
-                "Sign in with your password to delete files for good.",
+                "Sign in with your password to delete files permanently.",
             ));
         }
         if !configured::<BucketTrash>(&bucket.row.record)?.is_some_and(|trash| trash.owner_may_empty) {

@@ -178,7 +178,7 @@ impl<'a> SetupRun<'a> {
         let invalid = || {
             Error::with(
                 ErrorCode::ValidationError,
-                format!("The end of the key {id} is no date with a zone."),
+                format!("The expiry date of the key {id} is not a date with a time zone."),
             )
         };
         let expires =

@@ -238,7 +238,7 @@ impl Membership {
                 let away = self.out_after;
                 match is_out {
                     true => {
-                        tracing::error!(volume = %slot.id(), ?away, "away too long: its copies go elsewhere")
+                        tracing::error!(volume = %slot.id(), ?away, "unreachable for too long: its copies are recreated on other volumes")
                     }
                     false => tracing::info!(volume = %slot.id(), "it takes copies again"),
                 }

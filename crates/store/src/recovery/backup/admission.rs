@@ -89,7 +89,7 @@ impl Backups<'_> {
             .await?
             .is_some_and(|site| site.state.role == SiteRole::Standby && !site.is_complete)
         {
-            return refuse("this standby has not got all data yet; wait for `holdall site status`");
+            return refuse("this standby has not received all data yet; wait for `holdall site status`");
         }
         let (repository, deployment) = (self.open(plan).await?, self.deployment().await?);
         // A schedule may find one of several disks that take turns.
@@ -162,8 +162,9 @@ impl Backups<'_> {
         let name = &repository.location;
         self.store.holds().place(HoldCause::Outdated(name.to_owned())).await?;
         refuse(format!(
-            "the backup {} is from a later state of this deployment, so this server runs on an old snapshot or beside a clone. \
-             If it replaces that state, run `holdall backup create {name} --take-over`",
+            "the backup {} is from a later state of this deployment, so this server runs on an old snapshot \
+             or at the same time as a clone. If it replaces that state, run `holdall backup create {name} \
+             --take-over`",
             newest.summary.id
         ))
     }

@@ -180,7 +180,7 @@ impl Repository {
                 Some(id) => {
                     format!("there is no complete backup {id:?}; `holdall backup list` shows the ids")
                 }
-                None => "the target has no complete backup; the first one has not ended".to_owned(),
+                None => "the target has no complete backup; the first one has not finished".to_owned(),
             })),
         }
     }

@@ -86,7 +86,7 @@ impl Backups<'_> {
         let is_known = plans.iter().any(|plan| plan.name == *name);
         if plans.len() >= PLANS_MAX && !is_known {
             return refuse(format!(
-                "there are {PLANS_MAX} targets already; remove one with `holdall backup forget`"
+                "there are {PLANS_MAX} targets already; remove one with `holdall backup remove`"
             ));
         }
         let repository = self.claim_target(target, is_known, options.takes_over).await?;

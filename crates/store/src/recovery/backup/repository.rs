@@ -93,7 +93,7 @@ impl Repository {
             (Some(key), Some(check)) => {
                 match key.open(&hex::decode(check).map_err(|_| damaged(DESCRIPTION))?, DESCRIPTION) {
                     Ok(_) => Ok(repository),
-                    Err(_) => refuse(format!("the passphrase of the backups in {place} is another one")),
+                    Err(_) => refuse(format!("the passphrase does not match the backups in {place}")),
                 }
             }
         }

@@ -364,8 +364,9 @@ impl Backups<'_> {
             {
                 if timer::since(begun) > WAIT_MAX {
                     return Err(Error::unavailable(
-                        "a restore waits until the job reclaim has deleted the old files of a part; `holdall job list` shows whether \
-                         it is paused, and in shared mode `holdall engines hold 0s` ends a hold",
+                        "a restore waits until the reclaim job has deleted the old files of a part; \
+                         `holdall job list` shows whether it is paused, and in shared mode `holdall engines \
+                         hold 0s` releases a hold",
                     ));
                 }
                 timer::sleep(PAUSE).await;

@@ -205,7 +205,7 @@ async fn a_restore_names_the_deletion_that_it_waits_for_and_then_continues() {
     let (name, into) = (BucketName::new("bucket").unwrap(), BucketName::new("restored").unwrap());
     backups.start_restore((&target, None), &name, Some(&into)).await.unwrap();
     let waiting = fixture.store.finish_restores().await.unwrap_err().to_string();
-    assert!(waiting.contains("the job reclaim"), "{waiting}");
+    assert!(waiting.contains("the reclaim job"), "{waiting}");
     fixture.reclaim_all().await;
     fixture.store.finish_restores().await.unwrap();
     let restored = fixture.store.buckets().get_by_name("restored").await.unwrap().unwrap();

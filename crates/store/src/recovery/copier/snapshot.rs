@@ -84,5 +84,5 @@ async fn ask<T: Send + 'static>(
     let (answer, answered) = oneshot::channel();
     // If the thread has ended, the sender of the answer is dropped.
     let _ = reads.send(Box::new(move |snapshot| drop(answer.send(read(snapshot)))));
-    Ok(answered.await.map_err(|_| Error::internal("read a snapshot", "its thread has ended"))??)
+    Ok(answered.await.map_err(|_| Error::internal("read a snapshot", "its thread has exited"))??)
 }

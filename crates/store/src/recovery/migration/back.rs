@@ -122,7 +122,7 @@ impl Store {
         let deployment = deployment_of(&row.record.position).to_vec();
         if is_incoming(&metadata).await? {
             return refused(
-                "the data of these engines is incomplete, because a migration to them has not ended",
+                "the data of these engines is incomplete, because a migration to them has not finished",
             );
         }
         if parts.deployment().await?.as_ref() != Some(&deployment) {

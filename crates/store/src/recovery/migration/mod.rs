@@ -135,7 +135,7 @@ impl Store {
         };
         if self.archive.is_some() {
             return refused(
-                "an archive needs volumes; restore the archived objects and remove the archive first",
+                "an archive needs volumes; retrieve the archived objects and remove the archive first",
             );
         }
         let moved = moved(local.store())?;

@@ -290,7 +290,7 @@ impl Restores<'_> {
                 return Ok(());
             }
         }
-        refuse("clients change the key all the time")
+        refuse("clients keep changing the key")
     }
 }
 

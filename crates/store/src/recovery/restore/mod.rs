@@ -68,7 +68,7 @@ impl Restores<'_> {
     pub(in crate::recovery) async fn check_idle(self, bucket: &str) -> Result<(), RecoveryError> {
         match self.list().await?.into_iter().find(|(_, task)| task.bucket == bucket && task.ended.is_none()) {
             Some((id, _)) => {
-                refuse(format!("the restore {id} is changing {bucket}; wait for its end, or cancel it"))
+                refuse(format!("the restore {id} is changing {bucket}; wait for it to finish, or cancel it"))
             }
             None => Ok(()),
         }
@@ -108,7 +108,7 @@ impl Restores<'_> {
             let row = self.store.metadata.get::<RestoreTask>(&recovery::restore(id)).await?;
             let mut row = row.ok_or_else(|| RecoveryError::Unknown(format!("there is no restore {id:?}")))?;
             if row.record.ended.is_some() {
-                return refuse(format!("the restore {id} has ended"));
+                return refuse(format!("the restore {id} is no longer running"));
             }
             row.record.error.get_or_insert_with(|| "it was cancelled".to_owned());
             if self.store.replace_row(recovery::restore(id), Some(row.revision), &row.record).await? {

@@ -48,11 +48,14 @@ impl RestoredShares {
             (!paths.is_empty())
                 .then(|| format!("the links and shares of {}{more} {effect}", named.join(", ")))
         };
-        let ending = (&self.ending, "end for good, because these were renamed or replaced since then");
+        let ending =
+            (&self.ending, "are permanently revoked, because these were renamed or replaced since then");
         let exposing = Vec::from_iter(self.exposing.iter().map(|(key, _)| key.clone()));
-        let later =
-            (&exposing, "end for good if they were made after the removal of content that now returns");
-        [ending, later, (&self.staying, "show the content of that time, or end if there was none")]
+        let later = (
+            &exposing,
+            "are permanently revoked if they were made after the removal of content that now returns",
+        );
+        [ending, later, (&self.staying, "show the content of that time, or are revoked if there was none")]
             .into_iter()
             .filter_map(note)
             .collect()
@@ -134,7 +137,7 @@ impl Restores<'_> {
         for path in folders_of(&entry.key).chain([""]).chain(own) {
             if self.store.sharing().readers_since(entry.bucket, path, later).await? != SharedPath::default() {
                 return refuse(format!(
-                    "{} has a link or share that may never have shown this content; end that first, or use \
+                    "{} has a link or share that may never have shown this content; revoke it first, or use \
                      `holdall trash restore --force`",
                     describe(path)
                 ));
@@ -165,7 +168,7 @@ impl Restores<'_> {
         if is_shared && entry.id.kind.has_content() && self.has_successor(entry).await? {
             tracing::warn!(
                 key = entry.key,
-                "the links and shares of this key end, because another file is restored to it"
+                "the links and shares of this key are revoked, because another file is restored to it"
             );
             sharing.follow_path(entry.bucket, &entry.key, None).await?;
         }
@@ -204,7 +207,8 @@ impl Restores<'_> {
             if sharing.readers_since(bucket, key, since).await? != SharedPath::default() {
                 tracing::warn!(
                     key,
-                    "links and shares of this key end, because a restore can bring earlier content to it"
+                    "links and shares of this key are revoked, because a restore can bring earlier content \
+                     to it"
                 );
                 sharing.end_since(bucket, key, since).await?;
             }

@@ -259,7 +259,7 @@ impl SiteLink {
             }
             (Some("NotFound"), _) => "its release cannot be a standby; upgrade it",
             (_, Some(message)) => message,
-            _ => "it is no admin listener of Holdall; the S3 listener and the console have other addresses",
+            _ => "it is not a Holdall admin listener; the S3 listener and the console have other addresses",
         };
         match reply.response.status {
             500.. => Error::unavailable(self.server.describe(reason)).into(),

@@ -166,7 +166,7 @@ impl Sites<'_> {
             }
             SiteRole::Standby if !progress.is_complete => {
                 return refuse(
-                    "the standby has not got all data yet. Wait for `holdall site status`, or use --force to accept that",
+                    "the standby has not received all data yet. Wait for `holdall site status`, or use --force to accept that",
                 );
             }
             SiteRole::Standby if now.distance(progress.contact) < SILENCE_MAX => {
@@ -228,9 +228,10 @@ impl Sites<'_> {
 /// Returns the error of a primary whose standby has seen a later fencing token.
 fn refuse_outdated<T>(url: &str) -> Result<T, RecoveryError> {
     refuse(format!(
-        "the standby {url} has followed a later state of this deployment, so this site runs on an old snapshot or beside a clone. \
-         To go on with the data of the standby, run `holdall site promote` there. To replace it with the data of this site, run \
-         `holdall site add {url} --force` here"
+        "the standby {url} has followed a later state of this deployment, so this site runs on an old \
+         snapshot or at the same time as a clone. To continue with the data of the standby, run `holdall \
+         site promote` there. To replace it with the data of this site, run `holdall site add {url} \
+         --force` here"
     ))
 }
 

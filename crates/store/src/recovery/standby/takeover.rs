@@ -52,8 +52,8 @@ impl Sites<'_> {
             self.store.delete_row(row.clone(), Some(revision)).await?;
             if self.store.now().distance(record.at) < DECLINE_AGE_MAX {
                 return refuse(format!(
-                    "the primary cannot hand over, and goes on accepting writes: {}. Correct that and try again, or stop the primary \
-                     and use --force to take over without the missing changes",
+                    "the primary cannot hand over, and continues to accept writes: {}. Correct that and try \
+                     again, or stop the primary and use --force to take over without the missing changes",
                     record.reason
                 ));
             }

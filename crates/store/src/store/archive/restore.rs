@@ -137,7 +137,7 @@ impl<'a> ArchiveQueue<'a> {
         let guard = self.store.blobs().register(blob);
         // An earlier attempt may have left copies. A volume that fails to remove its copy gets no new one.
         if let Err(error) = self.store.parts.remove(blob).await {
-            tracing::debug!(%blob, %error, "cannot remove an old copy of a blob to restore");
+            tracing::debug!(%blob, %error, "cannot remove an old copy of a blob to retrieve");
         }
 
         let mut sink = self.store.parts.create_with(blob, NewBlob::copy_of(&old, class)).await?;

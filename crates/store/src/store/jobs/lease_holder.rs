@@ -83,7 +83,7 @@ impl LeaseHolder {
             None => self.store.job_state().release_lease(&self.name).await,
         };
         if let Err(error) = released {
-            tracing::debug!(job = self.name, %error, "the lease of the job ends by itself");
+            tracing::debug!(job = self.name, %error, "the lease of the job will expire");
         }
     }
 }

@@ -167,7 +167,7 @@ impl Databases {
             marks(name)
                 .write(id.clone())
                 .await
-                .map_err(|reason| Error::database("write", "the mark", &reason))?;
+                .map_err(|reason| Error::database("write", "the fencing token", &reason))?;
             let mut transaction = Transaction::new();
             transaction.expect(Expect::Absent(mark_key()));
             transaction.put(mark_key(), &Cursor { position: id.clone() });

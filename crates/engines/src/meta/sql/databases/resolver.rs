@@ -185,7 +185,7 @@ impl Databases {
                 database = map.database(number).name,
                 id,
                 ?decision,
-                "ended a transaction that was in doubt"
+                "resolved an in-doubt transaction"
             );
         }
         Ok(running)

@@ -44,8 +44,8 @@ impl BucketMap {
         let Some(moving) = &self.moving else { return Ok(()) };
         let [from, to] = [moving.from, moving.to].map(|number| &self.database(number).name);
         Err(Error::refused(format!(
-            "buckets are moving from the database {from} to {to}: wait for the command, or end an interrupted move with `holdall \
-             database balance` or `holdall database cancel`"
+            "buckets are moving from the database {from} to {to}: wait for the command, or resolve an \
+             interrupted move with `holdall database balance` or `holdall database cancel`"
         )))
     }
 }

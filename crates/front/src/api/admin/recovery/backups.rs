@@ -50,7 +50,7 @@ impl RecoveryRequest<'_> {
         let interval = |text: String| {
             let every = parse_duration(&text).filter(|every| EVERY_SECONDS.contains(&every.as_secs()));
             every.ok_or_else(|| {
-                AdminError::invalid(format!("{text:?} is no time from 1s to 366d, such as 6h"))
+                AdminError::invalid(format!("{text:?} is not a duration from 1s to 366d, such as 6h"))
             })
         };
         if keep.is_some_and(|keep| !(1..=KEEP_MAX).contains(&keep)) {
@@ -79,7 +79,7 @@ impl RecoveryRequest<'_> {
     pub(super) async fn restore_from_backup(&self) -> Result<HttpResponse, AdminError> {
         let wire::NewBucketRestore { target, backup, bucket, into } = body::parse(&self.request.body)?;
         let bucket = BucketName::new(&bucket)
-            .map_err(|_| AdminError::invalid(format!("{bucket:?} is no valid name of a bucket")))?;
+            .map_err(|_| AdminError::invalid(format!("{bucket:?} is not a valid bucket name")))?;
         let into = new_bucket_name(into.as_deref())?;
         let started =
             self.store.backups().start_restore((&target, backup.as_deref()), &bucket, into.as_ref()).await?;

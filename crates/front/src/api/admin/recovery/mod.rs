@@ -118,7 +118,7 @@ fn site_problem(site: &SiteStatus) -> Option<String> {
         _ if site.lacks_archive => {
             "this site cannot read archived objects: give it the `archive.*` settings of the other site"
         }
-        (_, Some(_)) if !site.is_complete => "the standby has not got all data yet",
+        (_, Some(_)) if !site.is_complete => "the standby has not received all data yet",
         (_, Some(lag)) if lag > LAG_MAX => {
             return Some(format!("the standby is {} seconds behind its primary", lag.as_secs()));
         }
@@ -158,8 +158,7 @@ impl RecoveryRequest<'_> {
 
 fn new_bucket_name(name: Option<&str>) -> Result<Option<BucketName>, AdminError> {
     name.map(|name| {
-        BucketName::new(name)
-            .map_err(|_| AdminError::invalid(format!("{name:?} is no valid name of a bucket")))
+        BucketName::new(name).map_err(|_| AdminError::invalid(format!("{name:?} is not a valid bucket name")))
     })
     .transpose()
 }

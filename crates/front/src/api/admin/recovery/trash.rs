@@ -178,7 +178,7 @@ impl RecoveryRequest<'_> {
                 Err(AdminError::unknown(format!("there is no bucket {:?}", name.as_str())))
             }
             None => Err(AdminError::unknown(format!(
-                "the bucket {name} was deleted; `holdall restore {name} --to TIME` brings it back"
+                "the bucket {name} was deleted; `holdall restore {name} --as-of TIME` brings it back"
             ))),
         }
     }

@@ -35,7 +35,10 @@ pub(super) fn get(response: OldServerResponse, options: &ReplyOptions) -> Reply 
     let mut reply = head(&response, options);
     if let ReplyBody::Length(length) = reply.body {
         let to_error = |reason: String| {
-            Error::with(ErrorCode::InternalError, format!("the old server broke off the object: {reason}"))
+            Error::with(
+                ErrorCode::InternalError,
+                format!("the old server aborted the transfer of the object: {reason}"),
+            )
         };
         reply.body = ReplyBody::Stream(Some(length), Box::pin(response.body.map_err(to_error)));
     }

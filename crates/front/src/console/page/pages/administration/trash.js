@@ -86,7 +86,7 @@ function BucketList({ prefix, labelOf }) {
   const hasDeleted = rows.some(trash => trash.deleted);
   const recent = restores.data?.restores.slice(-5).reverse() ?? [];
   return html`<${Refusal} error=${error ?? teams.error ?? restores.error} />
-    ${data && teams.data && rows.length === 0 && !data.next && html`<${Empty} icon="trash" title=${words(prefix ? 'noBuckets' : 'noTrash')}>${!prefix && html`<code>holdall bucket trash BUCKET --keep 7d</code>`}<//>`}
+    ${data && teams.data && rows.length === 0 && !data.next && html`<${Empty} icon="trash" title=${words(prefix ? 'noBuckets' : 'noTrash')}>${!prefix && html`<code>holdall bucket trash BUCKET --retention 7d</code>`}<//>`}
     ${rows.length > 0 && html`<${Table} label=${words('trash')} columns=${hasDeleted ? columns : columns.slice(0, -1)} rows=${rows} />`}
     ${buttons}
     ${recent.length > 0 && html`<h2>${words('restores')}</h2><ul class="list">${each(recent, describeRestore)}</ul>`}`;
