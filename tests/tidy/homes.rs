@@ -70,10 +70,12 @@ pub const HOMES: &[(&str, &[&str])] = &[
         "prometheus",
         &[
             "sys/metrics.rs",
+            "sys/metrics_declarations.rs",
             "sys/metrics_health.rs",
             "sys/metrics_load.rs",
             "sys/metrics_protection.rs",
             "sys/metrics_recovery.rs",
+            "sys/metrics_registry.rs",
             "sys/metrics_traffic.rs",
         ],
     ),

@@ -1,30 +1,30 @@
-//! Prometheus metrics of the server. Only this module and the two `metrics_…` beside it use the `prometheus` crate.
+//! Prometheus metrics of the server. Only this module and the `metrics_…` files beside it use the `prometheus` crate.
 
+#[path = "metrics_declarations.rs"]
+mod declarations;
 #[path = "metrics_engines.rs"]
 mod engines;
 
 use prometheus::Encoder as _;
 use prometheus::GaugeVec;
 use prometheus::Histogram;
-use prometheus::HistogramOpts;
 use prometheus::HistogramVec;
 use prometheus::IntCounter;
 use prometheus::IntCounterVec;
 use prometheus::IntGauge;
 use prometheus::IntGaugeVec;
-use prometheus::Opts;
-use prometheus::Registry;
 use prometheus::TextEncoder;
-use prometheus::core::Collector;
 
 use super::metrics_health::HealthGauges;
 use super::metrics_load::LoadMetrics;
 use super::metrics_protection::ProtectionGauges;
 use super::metrics_recovery::RecoveryGauges;
+use super::metrics_registry::MetricDeclaration;
+use super::metrics_registry::MetricRegistry;
 
-/// All metrics of the server. `docs/guides/monitoring.md` lists their names and labels.
+/// All metrics of the server. `docs/reference/metrics.md` is generated from their declarations.
 pub struct Metrics {
-    registry: Registry,
+    registry: MetricRegistry,
     pub(super) requests: IntCounterVec,
     limited: IntCounterVec,
     failed_sign_ins: IntCounterVec,
@@ -182,259 +182,7 @@ pub struct EventTargetFigures {
     pub is_failing: bool,
 }
 
-/// Latency buckets, from a cached HEAD to a slow disk.
-const SECONDS: &[f64] =
-    &[0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0, 30.0];
-
-/// Labels of the metrics of a volume.
-const VOLUME: &[&str] = &["volume", "path"];
-
-/// Labels of the metrics of an event target.
-const TARGET: &[&str] = &["target"];
-
-/// Labels of the requested state and the health of a volume.
-const HEALTH: &[&str] = &["volume", "path", "state", "health"];
-
-/// Buckets for the number of transactions in one sync: from a single client to all connections.
-const GROUP_SIZES: &[f64] = &[1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 1024.0];
-
-/// Adds a new metric to the registry, and returns it.
-pub(super) fn register<M: Collector + Clone + 'static>(
-    registry: &Registry,
-    metric: prometheus::Result<M>,
-) -> prometheus::Result<M> {
-    metric.and_then(|metric| registry.register(Box::new(metric.clone())).map(|()| metric))
-}
-
 impl Metrics {
-    /// Registers all metrics. Fails only if two metrics have the same name.
-    #[expect(clippy::too_many_lines, reason = "one entry for each metric")]
-    pub fn new() -> Result<Self, prometheus::Error> {
-        let registry = Registry::new();
-        let counter = |name, help| register(&registry, IntCounter::new(name, help));
-        let counters =
-            |name, help, labels| register(&registry, IntCounterVec::new(Opts::new(name, help), labels));
-        let gauge = |name, help| register(&registry, IntGauge::new(name, help));
-        let gauges =
-            |name, help, labels| register(&registry, IntGaugeVec::new(Opts::new(name, help), labels));
-        let float_gauges =
-            |name, help, labels| register(&registry, GaugeVec::new(Opts::new(name, help), labels));
-        let buckets = |name, help, bounds: &[f64]| HistogramOpts::new(name, help).buckets(bounds.to_vec());
-        let histogram =
-            |name, help, bounds| register(&registry, Histogram::with_opts(buckets(name, help, bounds)));
-        let metrics = Self {
-            requests: counters(
-                "holdall_requests_total",
-                "S3 requests by operation and status",
-                &["operation", "status"],
-            )?,
-            limited: counters("holdall_limited_total", "Requests rejected by a rate limit", &["limit"])?,
-            failed_sign_ins: counters(
-                "holdall_failed_sign_ins_total",
-                "Requests with an invalid signature",
-                &["reason"],
-            )?,
-            request_seconds: register(
-                &registry,
-                HistogramVec::new(
-                    buckets("holdall_request_seconds", "Time to the end of the reply", SECONDS),
-                    &["operation"],
-                ),
-            )?,
-            received_bytes: counter("holdall_received_bytes_total", "Bytes of request bodies")?,
-            sent_bytes: counter("holdall_sent_bytes_total", "Bytes of reply bodies")?,
-            connections: gauge("holdall_connections", "Open connections")?,
-            panics: counter("holdall_panics_total", "Handlers that panicked")?,
-            commits: counter("holdall_commits_total", "Metadata transactions committed")?,
-            commit_group: histogram(
-                "holdall_commit_group",
-                "Transactions that shared one sync",
-                GROUP_SIZES,
-            )?,
-            commit_seconds: histogram("holdall_commit_seconds", "Time of a synced metadata write", SECONDS)?,
-            events_delivered: counter(
-                "holdall_events_delivered_total",
-                "Events that their targets have confirmed",
-            )?,
-            replicated_changes: counter(
-                "holdall_replicated_changes_total",
-                "Changes of objects that replication targets have",
-            )?,
-            replicated_bytes: counter("holdall_replicated_bytes_total", "Bytes sent to replication targets")?,
-            replication_waiting: gauges(
-                "holdall_replication_waiting",
-                "Changes that wait for a replication target",
-                &["bucket", "target"],
-            )?,
-            replication_lag: gauges(
-                "holdall_replication_lag_seconds",
-                "Age of the oldest change that waits for a replication target",
-                &["bucket", "target"],
-            )?,
-            replication_failures: gauges(
-                "holdall_replication_failures",
-                "Versions that a replication target has refused, that were skipped, or whose copies are different",
-                &["bucket", "target"],
-            )?,
-            events_dropped: counter(
-                "holdall_events_dropped_total",
-                "Events dropped because no receiver accepted them",
-            )?,
-            event_target_waiting: gauges(
-                "holdall_event_target_waiting",
-                "Events that wait for a target",
-                TARGET,
-            )?,
-            event_target_oldest: gauges(
-                "holdall_event_target_oldest_seconds",
-                "Age of the oldest event that waits for a target",
-                TARGET,
-            )?,
-            event_target_rate: float_gauges(
-                "holdall_event_target_rate",
-                "Events per second that a target has confirmed in the last minute",
-                TARGET,
-            )?,
-            event_target_refused: gauges(
-                "holdall_event_target_refused",
-                "Events that a target has refused, and that wait for another attempt",
-                TARGET,
-            )?,
-            event_target_failing: gauges(
-                "holdall_event_target_failing",
-                "1 if a target has not taken its last event",
-                TARGET,
-            )?,
-            archived_bytes: counter("holdall_archived_bytes_total", "Bytes written to the archive")?,
-            restored_bytes: counter("holdall_restored_bytes_total", "Bytes restored from the archive")?,
-            old_server_requests: counters(
-                "holdall_old_server_requests_total",
-                "Requests to the old server of an import",
-                &["result"],
-            )?,
-            part_store_requests: counters(
-                "holdall_part_store_requests_total",
-                "Requests to the part store",
-                &["operation", "result"],
-            )?,
-            part_store_seconds: register(
-                &registry,
-                HistogramVec::new(
-                    buckets(
-                        "holdall_part_store_request_duration_seconds",
-                        "Time until the part store answers",
-                        SECONDS,
-                    ),
-                    &["operation"],
-                ),
-            )?,
-            lifecycle_actions: counters(
-                "holdall_lifecycle_actions_total",
-                "Actions of lifecycle rules on versions and uploads",
-                &["action", "outcome"],
-            )?,
-            lifecycle_lag_seconds: gauge(
-                "holdall_lifecycle_lag_seconds",
-                "Seconds since the oldest unprocessed key was due for a lifecycle rule",
-            )?,
-            copies_dropped: counter("holdall_copies_dropped_total", "Copies given up during a write")?,
-            copies_bad: counter("holdall_copies_bad_total", "Copies that a read found damaged")?,
-            reads_hedged: counter(
-                "holdall_reads_hedged_total",
-                "Reads that used a second copy because the first was slow",
-            )?,
-            hot_blocks_kept: counter(
-                "holdall_hot_blocks_kept_total",
-                "Blocks of slow volumes that were cached",
-            )?,
-            hot_blocks_read: counter("holdall_hot_blocks_read_total", "Reads of cached blocks")?,
-            hot_blocks_evicted: counter(
-                "holdall_hot_blocks_evicted_total",
-                "Cached blocks that were evicted",
-            )?,
-            compression_content_bytes: counter(
-                "holdall_compression_content_bytes_total",
-                "Bytes before zstd",
-            )?,
-            compression_stored_bytes: counter("holdall_compression_stored_bytes_total", "Bytes after zstd")?,
-            read_cache_hits: counter(
-                "holdall_read_cache_hits_total",
-                "Reads from the cache for content that is read often",
-            )?,
-            repaired_blobs: counter("holdall_repaired_blobs_total", "Blobs that got a new copy")?,
-            repaired_bytes: counter("holdall_repaired_bytes_total", "Bytes of new copies")?,
-            decoded_bytes: counter(
-                "holdall_decoded_bytes_total",
-                "Bytes of data that were calculated from parity",
-            )?,
-            recoded_blobs: counter("holdall_recoded_blobs_total", "Blobs that were recoded")?,
-            recoded_bytes: counter("holdall_recoded_bytes_total", "Payload bytes of recoded blobs")?,
-            blobs: gauges(
-                "holdall_blobs",
-                "Blobs by their number of copies on available volumes",
-                &["copies"],
-            )?,
-            repair_queue: gauges(
-                "holdall_repair_queue",
-                "Blobs in the repair queue by their number of missing copies",
-                &["missing"],
-            )?,
-            blobs_lost: gauge("holdall_blobs_lost", "Blobs without a good copy on any available volume")?,
-            misplaced_copies: gauge(
-                "holdall_misplaced_copies",
-                "Copies on another volume than the assigned one",
-            )?,
-            quarantined_files: gauge("holdall_quarantined_files", "Damaged copies in quarantine")?,
-            scrub: gauges(
-                "holdall_scrub",
-                "The last scrub: age in seconds, bytes read, damaged copies",
-                &["of"],
-            )?,
-            job_states: gauges("holdall_job_state", "1 for the current state of a job", &["job", "state"])?,
-            certificate_expiry: gauges(
-                "holdall_certificate_expiry_timestamp_seconds",
-                "End of a certificate of the listeners, in seconds since 1970",
-                &["file"],
-            )?,
-            volume_capacity: gauges("holdall_volume_capacity_bytes", "Size of a volume's disk", VOLUME)?,
-            volume_available: gauges(
-                "holdall_volume_available_bytes",
-                "Free space of a volume's disk",
-                VOLUME,
-            )?,
-            volume_state: gauges(
-                "holdall_volume_state",
-                "1 for the requested state and the health of a volume",
-                HEALTH,
-            )?,
-            volume_seconds: float_gauges(
-                "holdall_volume_recent_seconds",
-                "Moving average of the time that a volume takes for a read or a sync",
-                &["volume", "path", "operation"],
-            )?,
-            engine_up: gauges(
-                "holdall_engine_up",
-                "1 if the database or the part store serves reads or writes",
-                &["engine", "operation"],
-            )?,
-            engine_problems: gauges(
-                "holdall_engine_problems",
-                "Problems of the shared engines by kind",
-                &["kind"],
-            )?,
-            // Without labels, a vector has no series until it is set, so a server with volumes does not show it.
-            servers: gauges("holdall_servers", "Running servers that share the engines", &[])?,
-            protection: ProtectionGauges::new(&registry)?,
-            recovery: RecoveryGauges::new(&registry)?,
-            health: HealthGauges::new(&registry)?,
-            mails: counters("holdall_mails_total", "Outcomes of queued mail", &["outcome"])?,
-            load: LoadMetrics::new(&registry)?,
-            registry,
-        };
-        metrics.repair_queue(&[]);
-        Ok(metrics)
-    }
-
     /// Records an answered request.
     pub fn request(&self, operation: &str, status: u16, seconds: f64) {
         self.requests.with_label_values(&[operation, itoa::Buffer::new().format(status)]).inc();
@@ -565,6 +313,12 @@ impl Metrics {
         for (target, count) in targets {
             self.event_target_refused.with_label_values(&[target.as_str()]).set(clamp(*count));
         }
+    }
+
+    /// Returns the declarations of all metrics, including those that have no series yet.
+    #[doc(hidden)]
+    pub fn declarations(&self) -> Vec<MetricDeclaration> {
+        self.registry.declarations()
     }
 
     /// Returns all metrics in the text format of Prometheus.

@@ -6,10 +6,10 @@ use std::time::Instant;
 use parking_lot::Mutex;
 use prometheus::IntGaugeVec;
 use prometheus::Opts;
-use prometheus::Registry;
 
 use super::metrics::clamp;
-use super::metrics::register;
+use super::metrics_registry::MetricRegistry;
+use super::metrics_registry::register;
 use super::timer;
 use crate::base::Timestamp;
 
@@ -33,21 +33,26 @@ pub struct HealthGauges {
 }
 
 impl HealthGauges {
-    pub(super) fn new(registry: &Registry) -> prometheus::Result<Self> {
+    pub(super) fn new(registry: &MetricRegistry) -> prometheus::Result<Self> {
         let gauges = |name: &str, help: &str, labels: &[&str]| {
             register(registry, IntGaugeVec::new(Opts::new(name, help), labels))
         };
         Ok(Self {
             updated: Mutex::new(timer::now()),
-            healthy: gauges("holdall_healthy", "1 if the status is Healthy", &[])?,
+            healthy: gauges(
+                "holdall_healthy",
+                "1 if the status is `Healthy`; 0 if it is `DEGRADED` or unknown, as it is while the job \
+                 `health` is paused",
+                &[],
+            )?,
             state: gauges(
                 "holdall_component_state",
-                "1 for the current state of a component",
+                "1 for the current state of a component: `ok`, `failing` or `unknown`",
                 &["kind", "name", "state"],
             )?,
             last_success: gauges(
                 "holdall_component_last_success_timestamp_seconds",
-                "Time at which a component last worked",
+                "Time at which a component last worked, in seconds since 1970",
                 &["kind", "name"],
             )?,
         })

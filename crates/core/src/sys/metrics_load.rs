@@ -5,9 +5,9 @@ use prometheus::IntCounterVec;
 use prometheus::IntGauge;
 use prometheus::IntGaugeVec;
 use prometheus::Opts;
-use prometheus::Registry;
 
-use super::metrics::register;
+use super::metrics_registry::MetricRegistry;
+use super::metrics_registry::register;
 
 /// One counter for each cache, and one gauge for each queue.
 pub struct LoadMetrics {
@@ -26,13 +26,15 @@ pub struct QueueGauge(IntGauge);
 pub struct CountedRequest<'a>(&'a IntGauge);
 
 impl LoadMetrics {
-    pub(super) fn new(registry: &Registry) -> prometheus::Result<Self> {
+    pub(super) fn new(registry: &MetricRegistry) -> prometheus::Result<Self> {
         let misses = Opts::new(
             "holdall_cache_misses_total",
-            "Callers and buckets that were looked up in the metadata",
+            "Lookups of `callers` and `buckets` that missed their cache, including those that do \
+             not exist",
         );
         let misses = register(registry, IntCounterVec::new(misses, &["cache"]))?;
-        let waiting = Opts::new("holdall_requests_waiting", "Requests that wait for their turn");
+        let waiting =
+            Opts::new("holdall_requests_waiting", "Queued `uploads`, `listings` and other `requests`");
         let waiting = register(registry, IntGaugeVec::new(waiting, &["queue"]))?;
         let [caller_misses, bucket_misses] =
             ["callers", "buckets"].map(|cache| misses.with_label_values(&[cache]));

@@ -2,10 +2,10 @@
 
 use prometheus::IntGaugeVec;
 use prometheus::Opts;
-use prometheus::Registry;
 
 use super::metrics::clamp;
-use super::metrics::register;
+use super::metrics_registry::MetricRegistry;
+use super::metrics_registry::register;
 
 /// The gauges. Each is a vector, because a vector has no series until it is set.
 pub struct ProtectionGauges {
@@ -17,24 +17,38 @@ pub struct ProtectionGauges {
 }
 
 impl ProtectionGauges {
-    pub(super) fn new(registry: &Registry) -> prometheus::Result<Self> {
+    pub(super) fn new(registry: &MetricRegistry) -> prometheus::Result<Self> {
         let gauges = |name: &str, help: &str, labels: &[&str]| {
             register(registry, IntGaugeVec::new(Opts::new(name, help), labels))
         };
         Ok(Self {
-            tolerance: gauges("holdall_volume_failures_tolerated", "Further volumes that may fail", &["of"])?,
+            tolerance: gauges(
+                "holdall_volume_failures_tolerated",
+                "Additional volumes that can fail without losing `data`, and without stopping commits \
+                 of `metadata`. The smaller number applies",
+                &["of"],
+            )?,
             usable: gauges(
                 "holdall_usable_bytes",
-                "Content that fits on the empty volumes of a pool",
+                "Content that fits on the empty volumes of a pool, in large parts without compression. \
+                 The pool is `all`, or `ssd` and `hdd`",
                 &["pool"],
             )?,
-            usable_free: gauges("holdall_usable_free_bytes", "Content that still fits on a pool", &["pool"])?,
+            usable_free: gauges(
+                "holdall_usable_free_bytes",
+                "Content that still fits in a pool, in large parts without compression",
+                &["pool"],
+            )?,
             weaker_blobs: gauges(
                 "holdall_blobs_weaker",
-                "Blobs with a lower parity than the settings ask for",
+                "Complete blobs with a lower parity than the settings require",
                 &[],
             )?,
-            recode_queue: gauges("holdall_recode_queue", "Blobs that wait for the job recode", &[])?,
+            recode_queue: gauges(
+                "holdall_recode_queue",
+                "Blobs queued for the job `recode`, counted up to 10,000",
+                &[],
+            )?,
         })
     }
 

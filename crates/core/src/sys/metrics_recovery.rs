@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use prometheus::IntGaugeVec;
 use prometheus::Opts;
-use prometheus::Registry;
 
 use super::metrics::clamp;
-use super::metrics::register;
+use super::metrics_registry::MetricRegistry;
+use super::metrics_registry::register;
 
 /// Gauges that one job of each server sets.
 pub struct RecoveryGauges {
@@ -19,7 +19,7 @@ pub struct RecoveryGauges {
 }
 
 impl RecoveryGauges {
-    pub(super) fn new(registry: &Registry) -> prometheus::Result<Self> {
+    pub(super) fn new(registry: &MetricRegistry) -> prometheus::Result<Self> {
         let gauges = |name: &str, help: &str, labels: &[&str]| {
             register(registry, IntGaugeVec::new(Opts::new(name, help), labels))
         };
@@ -33,12 +33,12 @@ impl RecoveryGauges {
             backup_age: gauges("holdall_backup_age_seconds", "Age of the last complete backup", &["target"])?,
             backup_interval: gauges(
                 "holdall_backup_interval_seconds",
-                "Time between scheduled backups",
+                "Interval of the backup schedule",
                 &["target"],
             )?,
             site_lag: gauges(
                 "holdall_site_lag_seconds",
-                "Age of the oldest change that the standby lacks",
+                "Age of the oldest change that the standby may lack; reported by both sites",
                 &[],
             )?,
         })

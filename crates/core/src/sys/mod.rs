@@ -18,6 +18,7 @@ pub mod metrics_health;
 mod metrics_load;
 mod metrics_protection;
 mod metrics_recovery;
+pub mod metrics_registry;
 pub mod metrics_traffic;
 pub mod network;
 pub mod office;
@@ -31,6 +32,8 @@ pub mod service_manager;
 pub mod source_tree;
 #[cfg(any(test, feature = "testing"))]
 pub mod test_bytes;
+#[cfg(any(test, feature = "testing"))]
+pub mod test_page;
 pub mod timer;
 pub mod token_bucket;
 pub mod trace;

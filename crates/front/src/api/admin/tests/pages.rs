@@ -3,6 +3,9 @@
 use super::Ordering;
 use super::TestListener;
 use super::TestRequest;
+use crate::sys::metrics::Metrics;
+use crate::sys::metrics_registry::MetricDeclaration;
+use crate::sys::test_page;
 
 fn open(listener: &TestListener, method: &str, target: &str) -> super::Reply {
     listener.send(&TestRequest::new(method, target).anonymous())
@@ -48,13 +51,25 @@ fn other_paths_and_methods_are_refused() {
 }
 
 #[test]
-fn every_metric_is_documented() {
-    let (source, manual) = (
-        include_str!("../../../../../core/src/sys/metrics.rs"),
-        include_str!("../../../../../../docs/guides/monitoring.md"),
-    );
-    let names = source.split('"').filter(|text| text.starts_with("holdall_") && !text.contains(' '));
-    let is_named = |name: &str| ["`", "{"].iter().any(|end| manual.contains(&format!("`{name}{end}")));
-    let missing: Vec<&str> = names.filter(|name| !is_named(name)).collect();
-    assert!(missing.is_empty(), "{missing:?}");
+fn the_metric_reference_page_is_current() {
+    let mut declarations = Metrics::new().unwrap().declarations();
+    let served = open(&TestListener::new(), "GET", "/metrics").body;
+    let comment = |kind: &str, name: &str| {
+        let start = format!("# {kind} {name} ");
+        served.lines().find_map(|line| line.strip_prefix(&start)).unwrap().to_owned()
+    };
+    // The metrics of the process are not in the registry.
+    for name in served.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split(' ').next()) {
+        if declarations.iter().all(|declared| declared.name != name) {
+            let (kind, help) = (comment("TYPE", name), comment("HELP", name));
+            declarations.push(MetricDeclaration { name: name.to_owned(), kind, labels: Vec::new(), help });
+        }
+    }
+    declarations.sort_by(|one, other| one.name.cmp(&other.name));
+    let mut text = "| metric | type | labels | meaning |\n|---|---|---|---|\n".to_owned();
+    for MetricDeclaration { name, kind, labels, help } in declarations {
+        let labels: Vec<String> = labels.iter().map(|label| format!("`{label}`")).collect();
+        text += &format!("| `{name}` | {kind} | {} | {help} |\n", labels.join(", "));
+    }
+    test_page::assert_current("docs/reference/metrics.md", &text);
 }
