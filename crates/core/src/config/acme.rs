@@ -15,7 +15,7 @@ pub(super) const ACME: [Setting; 2] = [
     Setting {
         key: "acme.directory",
         variable: "HOLDALL_ACME_DIRECTORY",
-        meaning: "Certificate authority for a listen.public_url with https, unless there is a tls.certificate or a proxy; its use accepts its terms",
+        meaning: "Certificate authority for a listen.public_url with https, unless there is a tls.certificate or a proxy; by using it you accept its terms",
         default: "Let's Encrypt",
         allowed: "the https URL of an ACME directory",
         apply: |config, given| directory(given).map(|url| config.acme.directory = Some(url)),
@@ -24,7 +24,7 @@ pub(super) const ACME: [Setting; 2] = [
     Setting {
         key: "acme.names",
         variable: "HOLDALL_ACME_NAMES",
-        meaning: "Further names of the server that get a certificate by ACME, such as one for S3",
+        meaning: "Additional host names that need an ACME certificate, such as one for S3",
         default: "none",
         allowed: "up to 8 host names without wildcards",
         many: true,

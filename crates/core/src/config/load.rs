@@ -77,18 +77,7 @@ fn read(sources: &Sources, machine: &Machine) -> (Loaded, Vec<String>) {
     if let Some(path) = &sources.file {
         problems.extend(read_file(&mut loaded, path));
     }
-    let is_own = |(variable, _): &&(String, String)| !variable.starts_with(minio_variables::PREFIX);
-    for (variable, text) in sources.environment.iter().filter(is_own) {
-        let Some(setting) = SETTINGS.iter().find(|setting| setting.variable == variable) else {
-            report_unknown(&mut loaded, variable);
-            continue;
-        };
-        if let Some(given) = variable::read(setting, text, &mut loaded.warnings) {
-            let origin = Origin::Variable(variable.clone());
-            problems
-                .extend(apply(&mut loaded, setting, &given, origin).map(|why| format!("{variable}: {why}")));
-        }
-    }
+    problems.extend(read_environment(&mut loaded, &sources.environment));
     let of_minio =
         minio_variables::with_file(&sources.environment, &mut loaded.warnings).unwrap_or_else(|problem| {
             problems.push(problem);
@@ -130,10 +119,36 @@ fn read(sources: &Sources, machine: &Machine) -> (Loaded, Vec<String>) {
     (loaded, problems)
 }
 
+/// Applies the variables of Holdall. Returns the problems in them.
+fn read_environment(loaded: &mut Loaded, environment: &[(String, String)]) -> Vec<String> {
+    let mut problems = Vec::new();
+    for (name, text) in environment.iter().filter(|(name, _)| !name.starts_with(minio_variables::PREFIX)) {
+        let Some(setting) = variable::setting_of(name) else {
+            report_unknown(loaded, name);
+            continue;
+        };
+        let entry = (name.as_str(), text.as_str());
+        if let Some(given) =
+            variable::read_unless_overridden(setting, entry, environment, &mut loaded.warnings)
+        {
+            let origin = Origin::Variable(name.clone());
+            problems.extend(apply(loaded, setting, &given, origin).map(|why| format!("{name}: {why}")));
+        }
+    }
+    // Targets remember their setting for later messages.
+    if let Some(Origin::Variable(name)) = loaded.origin("events.targets").cloned() {
+        for target in &mut loaded.config.events.targets {
+            target.setting = Some(format!("events.targets ({name})"));
+        }
+    }
+    problems
+}
+
 /// Reports a variable that is no setting. Only a name that is similar to one gets a warning: commands, build scripts and cluster
 /// managers have variables with the same prefix.
 fn report_unknown(loaded: &mut Loaded, variable: &str) {
-    if let Some(similar) = suggestion::nearest(variable, SETTINGS.iter().map(|setting| setting.variable)) {
+    let names: Vec<String> = SETTINGS.iter().flat_map(variable::names).collect();
+    if let Some(similar) = suggestion::nearest(variable, names.iter().map(String::as_str)) {
         loaded.warnings.push(format!("{variable} is not a setting and is ignored; did you mean {similar}?"));
     } else if variable.starts_with("HOLDALL_")
         && variable != "HOLDALL_CONFIG"
@@ -354,7 +369,7 @@ fn keys_of(section: &str) -> impl Iterator<Item = &'static str> {
 
 /// Returns where a setting belongs that is outside a section.
 fn place_for(name: &str) -> String {
-    if let Some(setting) = SETTINGS.iter().find(|setting| setting.variable == name) {
+    if let Some(setting) = variable::setting_of(name) {
         return format!("in a file, this variable is the setting {}", setting.key);
     }
     match suggestion::section_of(name) {

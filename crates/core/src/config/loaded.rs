@@ -12,6 +12,7 @@ use super::given::Given;
 use super::origin::Origin;
 use super::sign_in;
 use super::units::show_size;
+use super::variable;
 use crate::sys::machine::Machine;
 
 /// Settings from all sources.
@@ -181,8 +182,10 @@ impl Loaded {
     fn named_in<'a>(&'a self, message: &'a str) -> impl Iterator<Item = &'a SourceValue> {
         let is_name = |char: char| char.is_ascii_alphanumeric() || matches!(char, '_' | '.');
         let words = move || message.split(move |char| !is_name(char)).map(|word| word.trim_end_matches('.'));
-        let is_named =
-            move |setting: &&Setting| words().any(|word| word == setting.key || word == setting.variable);
+        let is_named = move |setting: &&Setting| {
+            let variables = variable::names(setting);
+            words().any(|word| word == setting.key || variables.iter().any(|name| name == word))
+        };
         SETTINGS.iter().filter(is_named).filter_map(|setting| self.values.get(setting.key))
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! Invariants:
 //! - Each setting has exactly one entry in [`SETTINGS`] with its key, variable, flag, meaning and bounds. All sources use the same code and the same error messages.
+//! - Each setting also has the variable that [`variable_for_key`] derives. If both are set, [`Setting::variable`] wins.
 //! - All values are parsed at the start: a [`Config`] contains typed values within their bounds.
 //! - [`Config::check`] rejects settings that contradict each other, and reports values that were derived from the size of the machine.
 //! - Secret keys appear in no `Debug` output and in no message.
@@ -138,7 +139,9 @@ pub use units::parse_duration;
 pub use units::parse_size;
 pub use units::show_duration;
 pub use units::show_size;
+pub use variable::setting_variable;
 pub use variable::unquoted;
+pub use variable::variable_for_key;
 pub use webdav::WebDavSettings;
 pub use webhook_options::WebhookOptions;
 pub use website::Website;

@@ -29,14 +29,14 @@ pub(super) const OPENID: [Setting; 11] = [
     Setting {
         key: CONSOLE_SECRET,
         variable: "HOLDALL_CONSOLE_CLIENT_SECRET",
-        meaning: "Secret of console.client_id, if the identity provider demands one",
+        meaning: "Secret of console.client_id, if the identity provider requires one",
         is_secret: true,
         ..TEXT
     },
     Setting {
         key: "openid.config_url",
         variable: "HOLDALL_OPENID_CONFIG_URL",
-        meaning: "Discovery document of an identity provider whose people get policies without a role; it ends with /.well-known/openid-configuration",
+        meaning: "Discovery document of an identity provider whose users receive policies without a role; it ends with /.well-known/openid-configuration",
         ..URL
     },
     Setting {
@@ -48,28 +48,28 @@ pub(super) const OPENID: [Setting; 11] = [
     Setting {
         key: "openid.client_secret",
         variable: "HOLDALL_OPENID_CLIENT_SECRET",
-        meaning: "Secret of this client",
+        meaning: "Secret of openid.client_id",
         is_secret: true,
         ..TEXT
     },
     Setting {
         key: "openid.claim_name",
         variable: "HOLDALL_OPENID_CLAIM_NAME",
-        meaning: "Claim with the names of a person's policies",
+        meaning: "Claim that lists the policies of a user",
         default: "policy",
         ..TEXT
     },
     Setting {
         key: "openid.role_policy",
         variable: "HOLDALL_OPENID_ROLE_POLICY",
-        meaning: "Policies that all people of this provider get, instead of those in the claim",
+        meaning: "Policies for all users of this provider, instead of those in the claim",
         allowed: "names of policies",
         ..NAMES
     },
     Setting {
         key: "openid.claim_userinfo",
         variable: "HOLDALL_OPENID_CLAIM_USERINFO",
-        meaning: "Adds the claims of the provider's UserInfo endpoint to those of the token",
+        meaning: "Add the claims from the provider's UserInfo endpoint to those of the token",
         default: "false",
         allowed: "true or false",
         apply: |_, given| given.truth().map(drop),
@@ -78,7 +78,7 @@ pub(super) const OPENID: [Setting; 11] = [
     Setting {
         key: "openid.scopes",
         variable: "HOLDALL_OPENID_SCOPES",
-        meaning: "Scopes that the console asks for",
+        meaning: "Scopes that the console requests",
         default: "those of openid, profile, email and groups that the provider has, and the one with the name of the claim",
         allowed: "names of scopes",
         ..NAMES
@@ -86,20 +86,20 @@ pub(super) const OPENID: [Setting; 11] = [
     Setting {
         key: "openid.redirect_uri",
         variable: "HOLDALL_OPENID_REDIRECT_URI",
-        meaning: "Address to which the provider sends the browser back",
+        meaning: "URL to which the provider redirects the browser after sign-in",
         default: "/oauth_callback at the address of the console",
         ..URL
     },
     Setting {
         key: "openid.display_name",
         variable: "HOLDALL_OPENID_DISPLAY_NAME",
-        meaning: "Name of the provider on the button of the console",
+        meaning: "Name of the provider on the console's sign-in button",
         ..TEXT
     },
     Setting {
         key: ABSENCE_LIMIT,
         variable: "HOLDALL_OPENID_ABSENCE_LIMIT",
-        meaning: "Time without a sign-in after which the keys, links and shares of a person of any provider stop working, until the next sign-in",
+        meaning: "Time without a sign-in after which the keys, links and shares of a user of any provider are suspended until the next sign-in",
         allowed: "a duration from 1s to 365d",
         apply: |_, given| absence_limit(given).map(drop),
         ..PLAIN

@@ -21,7 +21,7 @@ pub(super) const OUTGOING: [Setting; 3] = [
     Setting {
         key: "outgoing.ca",
         variable: "HOLDALL_OUTGOING_CA",
-        meaning: "PEM file with CA certificates and self-signed certificates that connections to other servers trust, beside those of the system",
+        meaning: "PEM file with CA or self-signed certificates to trust on outgoing connections, in addition to the system's",
         allowed: "the path of a file, or of a directory with such files",
         apply: |config, given| given.path().map(|path| config.outgoing.ca = Some(path)),
         ..FILE
@@ -46,9 +46,10 @@ pub(super) const OUTGOING: [Setting; 3] = [
 impl OutgoingFiles {
     /// Reads the variables, for a command that loads no other settings.
     pub(crate) fn of_environment() -> Self {
+        let lookup = |name: &str| std::env::var_os(name).map(|text| text.to_string_lossy().into_owned());
         let [ca, certificate, key] = OUTGOING.map(|setting| {
-            let text = std::env::var_os(setting.variable)?;
-            variable::read(&setting, &text.to_string_lossy(), &mut Vec::new())?.text().map(PathBuf::from)
+            let (name, text) = variable::setting_variable(setting.key, lookup)?;
+            variable::read(&setting, &name, &text, &mut Vec::new())?.text().map(PathBuf::from)
         });
         Self { ca, certificate, key }
     }

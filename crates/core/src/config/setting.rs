@@ -10,7 +10,7 @@ use super::given::Given;
 pub struct Setting {
     /// Section and name in the configuration file.
     pub key: &'static str,
-    /// Name of the environment variable.
+    /// Name of the environment variable. The key in upper case, as in `HOLDALL_STORAGE_PARITY`, is accepted too.
     pub variable: &'static str,
     /// Option of `holdall serve`, if there is one.
     pub flag: Option<&'static str>,

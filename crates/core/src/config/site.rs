@@ -15,7 +15,7 @@ pub(super) const SITE: [Setting; 10] = [
         key: "listen.public_url",
         variable: "HOLDALL_PUBLIC_URL",
         flag: Some("--public-url"),
-        meaning: "Address of the whole site: under its host name, the S3 listener also serves the console, share links and WebDAV",
+        meaning: "Public address of the service: under its host name, the S3 listener also serves the console, share links and WebDAV",
         default: "none",
         allowed: "a URL without a path, such as https://files.example.com",
         apply: |config, given| PublicUrl::parse(given).map(|url| config.site.public_url = Some(url)),
@@ -24,7 +24,7 @@ pub(super) const SITE: [Setting; 10] = [
     Setting {
         key: "console.name",
         variable: "HOLDALL_SITE_NAME",
-        meaning: "Name of the site on the pages of the console and in mail",
+        meaning: "Name of the service in the console and in mail",
         default: "Holdall",
         allowed: "a text of up to 64 characters",
         apply: |config, given| name(given).map(|name| config.site.name = Some(name)),
@@ -33,7 +33,7 @@ pub(super) const SITE: [Setting; 10] = [
     Setting {
         key: "console.logo",
         variable: "HOLDALL_SITE_LOGO",
-        meaning: "Logo of the site on the pages of the console",
+        meaning: "Logo of the service in the console",
         default: "none",
         allowed: "the path of a PNG, JPEG, WebP or SVG file of up to 64 KiB",
         is_path: true,
@@ -43,7 +43,7 @@ pub(super) const SITE: [Setting; 10] = [
     Setting {
         key: "console.approval",
         variable: "HOLDALL_REGISTRATION_APPROVAL",
-        meaning: "Let people who register without an invitation wait until an administrator approves them",
+        meaning: "Require an administrator's approval for users who register without an invitation",
         default: "false",
         allowed: "true or false",
         apply: |config, given| given.truth().map(|is_on| config.site.needs_approval = is_on),
@@ -52,7 +52,7 @@ pub(super) const SITE: [Setting; 10] = [
     Setting {
         key: "console.external_homes",
         variable: "HOLDALL_CONSOLE_EXTERNAL_HOMES",
-        meaning: "Give people of an LDAP directory or an OpenID provider a home with console.home_quota when they sign in to the console",
+        meaning: "Give LDAP and OpenID users a home with console.home_quota when they sign in to the console",
         default: "false",
         allowed: "true or false",
         apply: |config, given| given.truth().map(|is_on| config.site.external_homes = is_on),
@@ -61,7 +61,7 @@ pub(super) const SITE: [Setting; 10] = [
     Setting {
         key: "console.url",
         variable: "HOLDALL_CONSOLE_URL",
-        meaning: "Address at which people reach the console, for the links in mail and the sign-in of sync clients",
+        meaning: "Public address of the console, for links in mail and the sign-in of sync clients",
         default: "none",
         allowed: "a URL, such as https://files.example.com/",
         apply: |config, given| url(given).map(|url| config.site.url = Some(url)),
@@ -70,7 +70,7 @@ pub(super) const SITE: [Setting; 10] = [
     Setting {
         key: "mail.server",
         variable: "HOLDALL_MAIL_SERVER",
-        meaning: "SMTP server that confirms e-mail addresses and resets passwords; it needs mail.from and console.url",
+        meaning: "SMTP server for address confirmations and password resets; requires mail.from and console.url",
         default: "none",
         allowed: "smtp://HOST:PORT with STARTTLS, smtps://HOST:PORT with TLS, or smtp+plain://HOST:PORT without encryption",
         apply: |config, given| server(given).map(|server| config.site.mail_server = Some(server)),
@@ -79,7 +79,7 @@ pub(super) const SITE: [Setting; 10] = [
     Setting {
         key: "mail.from",
         variable: "HOLDALL_MAIL_FROM",
-        meaning: "Sender of mail",
+        meaning: "Sender address of mail",
         default: "none",
         allowed: "an e-mail address, such as files@example.com",
         apply: |config, given| {
@@ -93,7 +93,7 @@ pub(super) const SITE: [Setting; 10] = [
     Setting {
         key: "mail.user",
         variable: "HOLDALL_MAIL_USER",
-        meaning: "User at the SMTP server",
+        meaning: "User name for the SMTP server",
         default: "none",
         allowed: "a name",
         apply: |config, given| given.visible().map(|user| config.site.mail_user = Some(user.to_owned())),

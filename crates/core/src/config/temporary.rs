@@ -48,7 +48,7 @@ pub(super) const TEMPORARY: [Setting; 4] = [
     Setting {
         key: "temporary.require_restore",
         variable: "HOLDALL_REQUIRE_RESTORE",
-        meaning: "Refuse to read objects in GLACIER and DEEP_ARCHIVE until they are restored, as AWS does; only with --temporary",
+        meaning: "Refuse to read objects in GLACIER and DEEP_ARCHIVE before RestoreObject, as AWS does; only with --temporary",
         default: "false",
         allowed: "true or false",
         apply: |config, given| given.truth().map(|must| config.temporary.require_restore = must),

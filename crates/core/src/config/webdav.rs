@@ -39,7 +39,7 @@ pub(super) const WEBDAV: [Setting; 4] = [
     Setting {
         key: "webdav.url",
         variable: "HOLDALL_WEBDAV_URL",
-        meaning: "Address at which people reach the WebDAV listener, if it is not the host of the console with the port of webdav.address",
+        meaning: "Public address of the WebDAV listener, if it is not the console's host with the port of webdav.address",
         default: "none",
         allowed: "a URL without a path, such as https://dav.example.com/",
         apply: |config, given| origin(given).map(|url| config.webdav.url = Some(url)),
@@ -48,7 +48,7 @@ pub(super) const WEBDAV: [Setting; 4] = [
     Setting {
         key: "webdav.fingerprint",
         variable: "HOLDALL_WEBDAV_FINGERPRINT",
-        meaning: "Give it a new value after you have put back a snapshot of the disks, so that sync clients keep their newer files",
+        meaning: "Value to change after you roll the disks back to a snapshot, so that sync clients keep their newer files",
         default: "none",
         allowed: "a text without spaces, such as the date",
         apply: |config, given| given.visible().map(|text| config.webdav.fingerprint = text.to_owned()),
@@ -57,7 +57,7 @@ pub(super) const WEBDAV: [Setting; 4] = [
     Setting {
         key: "webdav.cors_origins",
         variable: "HOLDALL_WEBDAV_CORS_ORIGINS",
-        meaning: "Origins whose web pages may use WebDAV with a password that the person gives them",
+        meaning: "Origins whose web pages may use WebDAV with a password that the user gives them",
         default: "off",
         allowed: "origins with at most one * each, such as https://*.example.com, or off",
         many: true,

@@ -31,7 +31,7 @@ pub(super) const LDAP: [Setting; 10] = [
     Setting {
         key: "ldap.address",
         variable: "HOLDALL_LDAP_ADDRESS",
-        meaning: "Servers of the directory whose people can sign in; the first that answers is used",
+        meaning: "LDAP servers whose users can sign in; the first that responds is used",
         allowed: "hosts, each with an optional port",
         many: true,
         apply: |_, given| addresses(given).map(drop),
@@ -58,7 +58,7 @@ pub(super) const LDAP: [Setting; 10] = [
     Setting {
         key: "ldap.bind_dn",
         variable: "HOLDALL_LDAP_BIND_DN",
-        meaning: "Account with which the server searches for people and groups",
+        meaning: "Account with which the server searches for users and groups",
         default: "anonymous",
         allowed: "a distinguished name, or NAME@DOMAIN for Active Directory",
         apply: |_, given| given.text().map(drop),
@@ -67,7 +67,7 @@ pub(super) const LDAP: [Setting; 10] = [
     Setting {
         key: "ldap.bind_password",
         variable: "HOLDALL_LDAP_BIND_PASSWORD",
-        meaning: "Password of this account",
+        meaning: "Password of ldap.bind_dn",
         allowed: "any text",
         is_secret: true,
         apply: |_, given| given.text().map(drop),
@@ -76,7 +76,7 @@ pub(super) const LDAP: [Setting; 10] = [
     Setting {
         key: "ldap.user_base",
         variable: "HOLDALL_LDAP_USER_BASE",
-        meaning: "Entries below which the people are",
+        meaning: "Search bases for users",
         allowed: BASES,
         apply: |_, given| bases(given).map(drop),
         ..PLAIN
@@ -84,7 +84,7 @@ pub(super) const LDAP: [Setting; 10] = [
     Setting {
         key: "ldap.user_filter",
         variable: "HOLDALL_LDAP_USER_FILTER",
-        meaning: "Filter that finds a person",
+        meaning: "Filter that finds a user",
         allowed: "an LDAP filter with %s for the login name, such as (uid=%s)",
         apply: |_, given| filter(given, &["%s"]).map(drop),
         ..PLAIN
@@ -92,7 +92,7 @@ pub(super) const LDAP: [Setting; 10] = [
     Setting {
         key: "ldap.group_base",
         variable: "HOLDALL_LDAP_GROUP_BASE",
-        meaning: "Entries below which the groups are",
+        meaning: "Search bases for groups",
         allowed: BASES,
         apply: |_, given| bases(given).map(drop),
         ..PLAIN
@@ -100,7 +100,7 @@ pub(super) const LDAP: [Setting; 10] = [
     Setting {
         key: "ldap.group_filter",
         variable: "HOLDALL_LDAP_GROUP_FILTER",
-        meaning: "Filter that finds the groups of a person",
+        meaning: "Filter that finds the groups of a user",
         allowed: "an LDAP filter with %d for the person's distinguished name or %s for the login name, such as (member=%d)",
         apply: |_, given| filter(given, &["%s", "%d"]).map(drop),
         ..PLAIN
@@ -108,7 +108,7 @@ pub(super) const LDAP: [Setting; 10] = [
     Setting {
         key: "ldap.check_interval",
         variable: "HOLDALL_LDAP_CHECK_INTERVAL",
-        meaning: "Time between two comparisons of all known people with the directory",
+        meaning: "Interval at which all known users are checked against the directory",
         default: "5m",
         allowed: "a duration from 1s to 24h",
         apply: |_, given| interval(given).map(drop),

@@ -9,7 +9,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "archive.endpoint",
         variable: "HOLDALL_ARCHIVE_ENDPOINT",
-        meaning: "Another S3 server that stores the bytes of objects in some storage classes; reads pass through to it",
+        meaning: "S3 server that stores the content of objects in archive.storage_classes; reads pass through to it",
         default: "none: all objects are on the volumes",
         allowed: "a URL without a path, such as https://s3.example.com",
         apply: crate::config::archive::apply_endpoint,
@@ -18,7 +18,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "archive.bucket",
         variable: "HOLDALL_ARCHIVE_BUCKET",
-        meaning: "Bucket on the archive server; only Holdall is allowed to write to it",
+        meaning: "Bucket on the archive server; nothing but Holdall may write to it",
         default: "none",
         allowed: "letters, digits, hyphens, dots and underscores",
         apply: crate::config::archive::apply_bucket,
@@ -36,7 +36,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "archive.region",
         variable: "HOLDALL_ARCHIVE_REGION",
-        meaning: "Region for the signatures of requests to the archive server",
+        meaning: "Region for signing requests to the archive server",
         default: "us-east-1",
         allowed: "letters, digits and hyphens",
         apply: crate::config::archive::apply_region,
@@ -84,7 +84,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "import.source",
         variable: "HOLDALL_IMPORT_SOURCE",
-        meaning: "The source of an import: Holdall reads from it what has not arrived yet, and sends it deletes",
+        meaning: "Source server of an import: Holdall reads objects that are not imported yet from it, and forwards deletes to it",
         default: "none",
         allowed: "a URL without a path, such as http://minio.example.com:9000",
         apply: crate::config::import::apply_source,
@@ -93,7 +93,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "import.region",
         variable: "HOLDALL_IMPORT_REGION",
-        meaning: "Region for the signatures of requests to the source",
+        meaning: "Region for signing requests to the source",
         default: "us-east-1",
         allowed: "letters, digits and hyphens",
         apply: crate::config::import::apply_region,
@@ -122,7 +122,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "events.targets",
         variable: "HOLDALL_EVENT_TARGETS",
-        meaning: "Targets of event notifications, which rules of buckets name as arn:minio:sqs::ID:KIND",
+        meaning: "Targets of event notifications; bucket rules refer to them as arn:minio:sqs::ID:KIND",
         default: "none",
         allowed: "ID=URL, where the URL begins with http, https, kafka, amqp, nats, mqtt or redis",
         many: true,
@@ -133,7 +133,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "events.keep",
         variable: "HOLDALL_EVENTS_KEEP",
-        meaning: "Time for which an event waits for a target that is away",
+        meaning: "Time for which events are kept for an unreachable target",
         default: "7d",
         allowed: "a duration from 1m to 365d",
         is_live: true,
@@ -143,7 +143,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "events.waiting_max",
         variable: "HOLDALL_EVENTS_WAITING_MAX",
-        meaning: "Number of events that can wait for one target; when a tenth more wait, the oldest are dropped. A million take about 500 MB",
+        meaning: "Number of events queued per target; at 10% above it, the oldest are dropped. A million take about 500 MB",
         default: "1000000",
         allowed: "a number from 1000 to 1000000000",
         is_live: true,
@@ -153,7 +153,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "jobs.sweep_interval",
         variable: "HOLDALL_SWEEP_INTERVAL",
-        meaning: "Pause between two searches for files that a crash left behind",
+        meaning: "Interval between searches for files that a crash left behind",
         default: "6h",
         allowed: "a duration from 1m to 30d",
         is_live: true,
@@ -163,7 +163,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "jobs.scrub_interval",
         variable: "HOLDALL_SCRUB_INTERVAL",
-        meaning: "Time in which the scrub reads and verifies every copy once",
+        meaning: "Period over which the scrub reads and verifies every copy once",
         default: "7d",
         allowed: "a duration from 1h to 365d",
         is_live: true,
@@ -175,7 +175,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "jobs.lifecycle_day",
         variable: "HOLDALL_LIFECYCLE_DAY",
-        meaning: "Length of a day for lifecycle rules; a shorter day is for tests of rules, never for real data",
+        meaning: "Length of a day for lifecycle rules; shorten it only to test rules, never with real data",
         default: "1d",
         allowed: "a duration from 1s to 1d",
         apply: |config, given| given.duration(1..=86_400).map(|span| config.jobs.lifecycle_day = span),
@@ -184,7 +184,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "jobs.access_log_interval",
         variable: "HOLDALL_ACCESS_LOG_INTERVAL",
-        meaning: "Time for which requests to a bucket are collected before the server access log is written",
+        meaning: "Interval at which the server access logs of buckets are written",
         default: "5m",
         allowed: "a duration from 1s to 1h",
         is_live: true,
@@ -227,7 +227,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "traces.endpoint",
         variable: "HOLDALL_TRACES_ENDPOINT",
-        meaning: "Receiver of traces over OTLP with HTTP, such as Jaeger or an OpenTelemetry Collector",
+        meaning: "OTLP/HTTP endpoint that receives traces, such as Jaeger or an OpenTelemetry Collector",
         default: "none: there are no traces",
         allowed: "a URL, such as http://localhost:4318",
         apply: crate::config::traces::apply_endpoint,
@@ -236,7 +236,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "traces.sample",
         variable: "HOLDALL_TRACES_SAMPLE",
-        meaning: "Share of the requests that are traced; a client that sends its own trace decides itself",
+        meaning: "Fraction of requests that are traced; a client's own sampling decision takes precedence",
         default: "100%",
         allowed: "a number from 0 to 1, or a percentage",
         apply: |config, given| given.parsed().map(|share| config.traces.sample = share),
@@ -245,7 +245,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "audit.records",
         variable: "HOLDALL_AUDIT_RECORDS",
-        meaning: "Events in the audit log: changes of users, keys and policies, and refused requests",
+        meaning: "Events in the audit log: changes to users, keys and policies, and denied requests",
         default: "all with audit.file, otherwise changes",
         allowed: "off, changes, refusals or all",
         is_live: true,

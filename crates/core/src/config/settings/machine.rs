@@ -9,7 +9,7 @@ pub(super) const MACHINE: &[Setting] = &[
         key: crate::config::defaults::MINIO,
         variable: "HOLDALL_MINIO_DEFAULTS",
         flag: Some("--minio-defaults"),
-        meaning: "Use the defaults of MinIO for settings without a value, as holdall server does",
+        meaning: "Use MinIO's defaults for settings that you do not set, as holdall server does",
         default: "false",
         allowed: "true or false",
         apply: |config, given| given.truth().map(|is_on| config.is_like_minio = is_on),
@@ -18,7 +18,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: crate::config::defaults::CONTAINER,
         variable: "HOLDALL_CONTAINER",
-        meaning: "Let S3, the console and the admin listener use all addresses unless they have one; the image sets this",
+        meaning: "Listen on all addresses by default for S3, the console and the admin listener; the container image sets this",
         default: "false",
         allowed: "true or false",
         apply: |_, given| given.truth().map(drop),
@@ -47,7 +47,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "listen.address_file",
         variable: "HOLDALL_ADDRESS_FILE",
-        meaning: "File into which the server writes the URLs of S3 and the admin listener; commands with the variable find the server there",
+        meaning: "File to which the server writes its S3 and admin URLs; commands read it to find the server if the variable is set",
         default: "none",
         allowed: "the path of a file",
         is_path: true,
@@ -66,7 +66,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "listen.shutdown_grace",
         variable: "HOLDALL_SHUTDOWN_GRACE",
-        meaning: "Time that running requests get to finish after SIGTERM",
+        meaning: "Time allowed for running requests to finish after SIGTERM",
         default: "30s",
         allowed: "a duration from 0s to 10m",
         apply: |config, given| given.duration(0..=600).map(|span| config.listen.shutdown_grace = span),
@@ -87,7 +87,7 @@ pub(super) const MACHINE: &[Setting] = &[
         key: "tls.certificate",
         variable: "HOLDALL_TLS_CERTIFICATE",
         flag: Some("--tls-certificate"),
-        meaning: "PEM files with certificate and chain, for TLS on all listeners; with several, the name that the client asks for chooses one, and the first is the default",
+        meaning: "PEM files with certificate and chain, for TLS on all listeners; with several, the client's server name (SNI) selects one, and the first is the default",
         default: "none: plain HTTP",
         allowed: "the paths of files, such as /etc/holdall/tls/fullchain.pem",
         many: true,
@@ -111,7 +111,7 @@ pub(super) const MACHINE: &[Setting] = &[
         key: crate::config::certificate_directory::KEY,
         variable: "HOLDALL_TLS_DIRECTORY",
         flag: Some("--certs-dir"),
-        meaning: "Directory with public.crt and private.key as MinIO has it, instead of tls.certificate and tls.key",
+        meaning: "Directory with public.crt and private.key in MinIO's layout, instead of tls.certificate and tls.key",
         default: "none",
         allowed: "the path of a directory",
         is_path: true,
@@ -130,7 +130,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "tls.client_ca",
         variable: "HOLDALL_TLS_CLIENT_CA",
-        meaning: "PEM file with CA certificates; clients of the admin listener then need a certificate that one of them has issued",
+        meaning: "PEM file with CA certificates; clients of the admin listener must then present a certificate issued by one of them",
         default: "none",
         allowed: "the path of a file",
         is_path: true,
@@ -182,7 +182,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "storage.trash",
         variable: "HOLDALL_TRASH",
-        meaning: "Time for which buckets without a setting of their own keep deleted and overwritten objects",
+        meaning: "Retention period of deleted and overwritten objects in buckets without a setting of their own",
         default: "off",
         allowed: "off, or 1s to 3650d",
         apply: crate::config::recovery::apply_trash,
@@ -224,7 +224,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "storage.volume_out_after",
         variable: "HOLDALL_VOLUME_OUT_AFTER",
-        meaning: "Time after which the copies of a missing or failed volume are made again on other volumes",
+        meaning: "Time after which the data of a missing or failed volume is repaired onto other volumes",
         default: "10m",
         allowed: "a duration from 10s to 30d",
         apply: |config, given| {
@@ -245,7 +245,7 @@ pub(super) const MACHINE: &[Setting] = &[
         key: "storage.new_deployment",
         variable: "HOLDALL_NEW_DEPLOYMENT",
         flag: Some("--new-deployment"),
-        meaning: "Create a new deployment also where the server remembers one and the directories are empty; no effect on directories that contain volumes",
+        meaning: "Create a new deployment in empty directories even if the server remembers an earlier one; no effect on directories that contain volumes",
         default: "false",
         allowed: "true or false",
         apply: |config, given| given.truth().map(|create| config.storage.new_deployment = create),
@@ -264,7 +264,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: crate::config::DATABASES,
         variable: "HOLDALL_ENGINES_DATABASES",
-        meaning: "Further databases for the metadata, which get buckets with holdall database add",
+        meaning: "Additional metadata databases; holdall database add moves buckets to them",
         default: "none: all metadata is in storage.engines.metadata",
         allowed: "up to 31 entries such as second=postgresql://holdall@db2/holdall, with different names of up to 32 lowercase letters, digits and hyphens, but not first",
         many: true,
@@ -275,7 +275,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "storage.engines.parts",
         variable: "HOLDALL_ENGINES_PARTS",
-        meaning: "Store for the part files, which several servers share",
+        meaning: "Part store, which several servers share",
         default: "none: the part files are on the volumes",
         allowed: "a URL such as s3://bucket@endpoint, rados:/etc/ceph/ceph.conf#pool or hdfs://namenode:8020/holdall",
         apply: crate::config::engines::apply_parts,
@@ -284,7 +284,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "storage.engines.access_key",
         variable: "HOLDALL_ENGINES_ACCESS_KEY",
-        meaning: "Access key for the store, if it is an S3 bucket",
+        meaning: "Access key for the part store, if it is an S3 bucket",
         default: "none",
         allowed: "visible ASCII characters; without a secret key, environment or profile:NAME for the credentials of the process",
         is_secret: true,
@@ -294,7 +294,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "storage.engines.secret_key",
         variable: "HOLDALL_ENGINES_SECRET_KEY",
-        meaning: "Secret key for the store, if it is an S3 bucket",
+        meaning: "Secret key for the part store, if it is an S3 bucket",
         default: "none",
         allowed: "visible ASCII characters",
         is_secret: true,
@@ -304,7 +304,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "storage.engines.region",
         variable: "HOLDALL_ENGINES_REGION",
-        meaning: "Region for the signatures of requests to the store, if it is an S3 bucket",
+        meaning: "Region for signing requests to the part store, if it is an S3 bucket",
         default: "us-east-1",
         allowed: "letters, digits and hyphens",
         apply: crate::config::engines::apply_region,
@@ -313,7 +313,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "storage.engines.reclaim_delay",
         variable: "HOLDALL_ENGINES_RECLAIM_DELAY",
-        meaning: "Time after which the store's parts that no object references are deleted; running transfers postpone it",
+        meaning: "Delay before unreferenced parts are deleted from the part store; running transfers extend it",
         default: "15m",
         allowed: "a duration from 3s to 30d",
         apply: |config, given| {
@@ -344,7 +344,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "limits.connections_max",
         variable: "HOLDALL_CONNECTIONS_MAX",
-        meaning: "Largest number of open connections to the S3 listener",
+        meaning: "Maximum number of open connections to the S3 listener",
         default: "one for each 100 KiB of memory and at least 10000, as far as open files allow",
         allowed: "a number from 16 to 1000000",
         apply: |config, given| {
@@ -355,7 +355,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "limits.header_bytes_max",
         variable: "HOLDALL_HEADER_BYTES_MAX",
-        meaning: "Largest size of the request line and headers together",
+        meaning: "Maximum size of the request line and headers together",
         default: "64KiB",
         allowed: "a size from 16KiB to 128KiB",
         apply: |config, given| {
@@ -366,7 +366,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "limits.headers_max",
         variable: "HOLDALL_HEADERS_MAX",
-        meaning: "Largest number of headers in a request",
+        meaning: "Maximum number of headers in a request",
         default: "200",
         allowed: "a number from 32 to 256",
         apply: |config, given| given.number(32..=256).map(|number| config.limits.headers_max = number),
@@ -375,7 +375,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "limits.header_timeout",
         variable: "HOLDALL_HEADER_TIMEOUT",
-        meaning: "Longest time from the first byte of a request to the end of its headers",
+        meaning: "Maximum time from the first byte of a request to the end of its headers",
         default: "30s",
         allowed: "a duration from 1s to 10m",
         apply: |config, given| given.duration(1..=600).map(|span| config.limits.header_timeout = span),
@@ -384,7 +384,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "limits.body_idle_timeout",
         variable: "HOLDALL_BODY_IDLE_TIMEOUT",
-        meaning: "Longest time without any byte of a request or response body",
+        meaning: "Maximum time that a request or response body may stall",
         default: "30s",
         allowed: "a duration from 1s to 1h",
         apply: |config, given| given.duration(1..=3600).map(|span| config.limits.body_idle_timeout = span),
@@ -462,7 +462,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "rate.failed_sign_ins",
         variable: "HOLDALL_RATE_FAILED_SIGN_INS",
-        meaning: "Badly signed requests of one address within the window that are answered with the reason; later ones are answered with SlowDown",
+        meaning: "Badly signed requests per client address and window that return the real error; later ones return SlowDown",
         default: "100",
         allowed: REQUESTS,
         is_live: true,

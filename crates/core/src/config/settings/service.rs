@@ -31,7 +31,7 @@ pub(super) const SERVICE: &[Setting] = &[
     Setting {
         key: "s3.any_region",
         variable: "HOLDALL_ANY_REGION",
-        meaning: "Accept signatures that were made for another region",
+        meaning: "Accept requests that are signed for another region",
         default: "true",
         allowed: "true or false",
         apply: |config, given| given.truth().map(|any| config.s3.any_region = any),
@@ -62,7 +62,7 @@ pub(super) const SERVICE: &[Setting] = &[
     Setting {
         key: "s3.block_public_access",
         variable: "HOLDALL_BLOCK_PUBLIC_ACCESS",
-        meaning: "Block all public access to new buckets, also where a policy or an access control list allows it",
+        meaning: "Block all public access to new buckets, even if a policy or an access control list allows it",
         default: "true",
         allowed: "true or false",
         apply: |config, given| given.truth().map(|block| config.s3.block_public_access = block),
@@ -101,7 +101,7 @@ pub(super) const SERVICE: &[Setting] = &[
         key: "console.address",
         variable: "HOLDALL_CONSOLE_ADDRESS",
         flag: Some("--console-address"),
-        meaning: "Address and port of the console, the page for people",
+        meaning: "Address and port of the web console",
         default: "127.0.0.1:9002",
         allowed: "an IP address with a port, such as 0.0.0.0:9002, or off",
         apply: crate::config::console::apply_address,
@@ -110,7 +110,7 @@ pub(super) const SERVICE: &[Setting] = &[
     Setting {
         key: "console.registration",
         variable: "HOLDALL_REGISTRATION",
-        meaning: "Let everybody who reaches the console create a user with a home folder; otherwise people need an invitation",
+        meaning: "Let anyone who can reach the console register a user with a home folder; otherwise an invitation is required",
         default: "false",
         allowed: "true or false",
         apply: |config, given| given.truth().map(|is_open| config.console.registration = is_open),
@@ -146,7 +146,7 @@ pub(super) const SERVICE: &[Setting] = &[
     Setting {
         key: "console.role",
         variable: "HOLDALL_CONSOLE_ROLE",
-        meaning: "Role that users of the identity provider get in the console",
+        meaning: "Role that users of the identity provider assume in the console",
         default: "none",
         allowed: "the ARN of a role",
         apply: crate::config::console::apply_role,
@@ -184,7 +184,7 @@ pub(super) const SERVICE: &[Setting] = &[
     Setting {
         key: "credentials.master_key",
         variable: "HOLDALL_MASTER_KEY",
-        meaning: "Key that encrypts the deployment's own key, so that disks and backups alone reveal no secrets",
+        meaning: "Key that encrypts the deployment key, so that disks and backups alone reveal no secrets",
         default: "none: the deployment's key is stored unencrypted",
         allowed: "64 hexadecimal digits, as openssl rand -hex 32 prints them",
         is_secret: true,
@@ -218,7 +218,7 @@ pub(super) const SERVICE: &[Setting] = &[
     Setting {
         key: "encryption.customer_keys_without_tls",
         variable: "HOLDALL_CUSTOMER_KEYS_WITHOUT_TLS",
-        meaning: "Accept SSE-C keys also from requests without TLS, where the network can read them",
+        meaning: "Accept SSE-C keys over plain HTTP, which exposes them on the network",
         default: "false",
         allowed: "true or false",
         apply: |config, given| given.truth().map(|take| config.encryption.customer_keys_without_tls = take),
@@ -236,7 +236,7 @@ pub(super) const SERVICE: &[Setting] = &[
     Setting {
         key: "encryption.vault_mount",
         variable: "HOLDALL_VAULT_MOUNT",
-        meaning: "Mount path of the Vault's transit engine, with the namespace in front if there is one",
+        meaning: "Mount path of Vault's transit engine, prefixed with the namespace if there is one",
         default: "transit",
         allowed: "a path of letters, digits, hyphens, dots and underscores",
         apply: crate::config::encryption::apply_vault_mount,
@@ -255,7 +255,7 @@ pub(super) const SERVICE: &[Setting] = &[
     Setting {
         key: "encryption.vault_token_file",
         variable: "HOLDALL_VAULT_TOKEN_FILE",
-        meaning: "File with the Vault token; it is read again when the Vault refuses the token, so another program can replace it",
+        meaning: "File with the Vault token; it is read again when Vault rejects the token, so another program can replace it",
         default: "none",
         allowed: "the path of a file, such as the sink of a Vault Agent",
         is_path: true,
