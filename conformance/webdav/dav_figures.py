@@ -1,4 +1,4 @@
-"""Prints the figures of docs/guides/webdav.md. Rates are compared within one run, in rounds that alternate."""
+"""Prints the figures of README.md. Rates are compared within one run, in rounds that alternate."""
 
 import contextlib
 import email.utils
