@@ -1,4 +1,4 @@
-"""Measures the figures of docs/guides/backup.md. It needs a release build, and about ten minutes.
+"""Measures the backup figures of benches/figures.md. It needs a release build, and about ten minutes.
 
 HOLDALL_OLD_BIN names a release without a trash, whose CPU time is then compared too. FIGURES selects the checks that contain its text.
 """
