@@ -11,6 +11,7 @@ capacity.json from conformance/drills/capacity.py. A table without results is le
 import dataclasses
 import json
 import pathlib
+import re
 import statistics
 import sys
 import textwrap
@@ -20,35 +21,24 @@ from typing import Any
 # Foreign load in percent of all cores, above which a row is marked as unreliable.
 FOREIGN_LOAD_MAX = 5.0
 
-# Targets for the rate, as a ratio to the other server, and for the CPU time of large uploads.
-UPLOAD_RATE_TARGET = 3.0
-UPLOAD_CPU_TARGET = 1 / 3
-SLOW_DISK_TARGET = 1.0
-SMALL_READ_TARGET = 0.7
-READ_TARGET = 0.95
-PARITY_RATE_TARGET = 1.5
-PARITY_CPU_TARGET = 0.5
-# Target for the rate of reads without two volumes, as a ratio to that with all.
-DEGRADED_TARGET = 0.7
-
 METHOD = f"""\
 ## Method
 
-- **Compare only figures of one table.** The client and the servers run on the same machine, and the servers take turns. Each
-  table is a run of its own, and the speed of a virtual machine changes between runs.
+- **Compare figures only within a table.** The client and the servers run on the same machine, and the servers take turns. Each
+  table is a separate run, and the speed of a virtual machine varies between runs.
 - **Foreign load** is the CPU time of all other processes, in percent of all cores: the highest median of the servers in that row.
-  A row with more than {FOREIGN_LOAD_MAX:.0f} % has the mark †, and is not reliable.
-- **Durability differs.** Holdall syncs data to disk before the reply. The other servers have their default settings: MinIO syncs
+  A row with more than {FOREIGN_LOAD_MAX:.0f} % is marked † and is not reliable.
+- **Durability differs.** Holdall syncs data to disk before the reply. The other servers use their default settings: MinIO syncs
   files but not their directories; SeaweedFS and Garage reply when the data is in the page cache.
 - **Requests** use HTTP/1.1 without TLS, keep-alive, and Signature Version 4 with `UNSIGNED-PAYLOAD`. Bodies are random. Objects are
-  written just before they are read, so reads come from memory. The client drops the bodies of replies without copying them.
+  written just before they are read, so reads come from memory. The client discards response bodies without copying them.
 - **CPU** is the user and system time of the server for one operation: a request, a page of 1,000 keys, or a complete multipart
   upload. Each connection sends its parts of 8 MiB one after the other.
-- **Ratios** divide Holdall's figure by that of the other server. For the rate, more is better; for CPU, less.
+- **Ratios** divide Holdall's figure by that of the other server. Higher is better for the rate, lower for CPU.
 
-`benches/results/` has every round of every server, with latencies and memory, and the CPU time by layer (`make profile`).
-`holdall bench` measures your own deployment. Other pages have the costs of [shared mode](../docs/guides/scale-out.md#when-to-use-it),
-[traces](../docs/guides/monitoring.md#traces) and [many keys](../docs/guides/hardware.md#number-of-objects)."""
+`benches/results/` contains every round of every server, with latencies and memory, and the CPU time by layer (`make profile`).
+`holdall bench` measures your own deployment. See also the [load test with many users](crowd.md), the
+[cost of shared mode](../conformance/fleet/README.md#cost-of-shared-mode) and [other measurements](figures.md)."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -158,15 +148,6 @@ def ratio(value: float | None) -> str:
     return "–" if value is None else f"{value:.2f}x"
 
 
-def verdict(row: Row, rate_min: float, cpu_max: float | None = None) -> str:
-    """Says whether a row meets its target, or which part of it is not met."""
-    rate, cpu = row.rate_ratio(), row.cpu_ratio()
-    missed = ["rate"] if rate is None or rate < rate_min else []
-    if cpu_max is not None and (cpu is None or cpu > cpu_max):
-        missed.append("CPU")
-    return f"**not met: {', '.join(missed)}**" if missed else "met"
-
-
 def absolute(row: Row) -> dict[str, str]:
     """Returns the cells with Holdall's own figures."""
     return {"per second": number(row.ours.rate), "p99 ms": number(row.ours.p99), "CPU µs": number(row.ours.cpu)}
@@ -183,15 +164,8 @@ def cells(name: str, row: Row) -> dict[str, str]:
         case "servers":
             fastest = row.fastest()
             return absolute(row) | relative(row) | {"fastest other": fastest.server if fastest else "–"}
-        case "uploads":
-            return absolute(row) | relative(row) | {"target": verdict(row, UPLOAD_RATE_TARGET, UPLOAD_CPU_TARGET)}
-        case "parity" | "parity-uncached":
-            return absolute(row) | relative(row) | {"target": verdict(row, PARITY_RATE_TARGET, PARITY_CPU_TARGET)}
-        case "syncing":
-            return absolute(row) | relative(row) | {"target": verdict(row, SLOW_DISK_TARGET)}
-        case "reading" | "uncached":
-            target = SMALL_READ_TARGET if row.size < 64 << 10 else READ_TARGET
-            return relative(row) | {"target": verdict(row, target) if row.workload.startswith("get") else "–"}
+        case "uploads" | "parity" | "parity-uncached" | "syncing":
+            return absolute(row) | relative(row)
         case _:
             return relative(row)
 
@@ -220,46 +194,36 @@ def paragraph(text: str) -> str:
 
 def upload_remarks(folder: pathlib.Path, repeated: list[Row]) -> str:
     """Says what limits large uploads. `repeated` are the same workloads in the run with all servers."""
-    text = "With two connections, MD5 has only two lanes ([hardware.md](../docs/guides/hardware.md#cpu))."
-    text += " Virtual disks limit their rate at times."
+    text = "With two connections, MD5 has only two lanes (see [CPU](../docs/guides/hardware.md#cpu))."
+    text += " Virtual disks are throttled at times."
     disk = folder / "uploads.disk"
     if disk.exists():
         rates = [int(line) for line in disk.read_text(encoding="utf-8").split()]
-        text += f" Before and after this run, four `dd` wrote {min(rates):,} to {max(rates):,} MiB/s past the page cache."
+        text += f" Before and after this run, four `dd` processes wrote {min(rates):,} to {max(rates):,} MiB/s with direct I/O."
     if repeated:
         worst = min(repeated, key=lambda row: row.rate_ratio() or 0)
-        text += f" The run with all servers had these uploads too, and its lowest ratio was {ratio(worst.rate_ratio())}"
+        text += f" The run with all servers also included these uploads; its lowest ratio was {ratio(worst.rate_ratio())}"
         text += f" ({worst.workload})."
     return paragraph(text)
 
 
 # Title and introduction of each table, in the order of the page.
 QUESTIONS = {
-    "servers": ("How fast is it beside other servers?",
-                "One volume. The ratios are to the best of the other servers in each row: the fastest, and the one with the lowest "
+    "servers": ("How does it compare with other servers?",
+                "One volume. Each ratio is relative to the best other server in that row: the fastest, or the one with the lowest "
                 "CPU time."),
-    "uploads": ("How fast are large uploads?",
-                f"One volume, beside MinIO. The target is {UPLOAD_RATE_TARGET:g}x its rate with a third of its CPU time."),
-    "volumes": ("What do three copies cost?", "Three volumes beside one volume. All of them are on the same disk."),
-    "syncing": ("How fast is it on a slow disk?",
-                "One volume, beside MinIO, on a disk that needs 10 ms for each flush. The target is at least MinIO's rate."),
+    "uploads": ("How fast are large uploads?", "One volume, compared with MinIO."),
+    "volumes": ("What do three copies cost?", "Three volumes compared with one, all on the same disk."),
+    "syncing": ("How fast is it on a slow disk?", "One volume, compared with MinIO, on a disk that takes 10 ms per flush."),
     "reading": ("How close are reads to a static file server?",
-                "Content in the [read cache](../docs/guides/hardware.md#memory), beside nginx. The target for GET is "
-                f"{SMALL_READ_TARGET}x its rate below 64 KiB, and {READ_TARGET}x from there on."),
+                "Content in the [read cache](../docs/guides/hardware.md#memory), compared with nginx."),
     "uncached": ("And without the read cache?",
-                 "Every request reads its content from the page cache and verifies it. The ratios are to nginx, with the same "
-                 "target."),
+                 "Every request reads its content from the page cache and verifies it. The ratios are relative to nginx."),
     "parity": ("How fast is it with parity?",
-               "Six volumes with two parity shards, beside MinIO with six drives and `EC:2`. All of them are on the same disk. The "
-               f"target is {PARITY_RATE_TARGET:g}x its rate with half of its CPU time."),
+               "Six volumes with two parity shards, compared with MinIO with six drives and `EC:2`, all on the same disk."),
     "parity-uncached": ("And with parity, but without the read cache?",
-                        "The same servers and the same target. Every request reads its shards and verifies them."),
+                        "The same servers. Every request reads its shards and verifies them."),
 }
-
-
-def met(is_met: bool) -> str:
-    """Says whether a target is met."""
-    return "met" if is_met else "**not met**"
 
 
 def degraded_cells(read: dict[str, Any]) -> dict[str, str]:
@@ -270,7 +234,7 @@ def degraded_cells(read: dict[str, Any]) -> dict[str, str]:
             "per second with all volumes": number(healthy["rate"]), "rate ratio": ratio(share),
             "CPU ratio": ratio(degraded["cpu_us"] / healthy["cpu_us"]),
             "from the disk": f"{healthy['from_disk']:.0%} / {degraded['from_disk']:.0%}",
-            "decoded": f"{degraded['decoded']:.0%}", "target": met(share >= DEGRADED_TARGET and degraded["decoded"] > 0)}
+            "decoded": f"{degraded['decoded']:.0%}"}
 
 
 def shard_sections(folder: pathlib.Path) -> list[str]:
@@ -281,22 +245,19 @@ def shard_sections(folder: pathlib.Path) -> list[str]:
     machine = (folder / "shards.machine").read_text(encoding="utf-8").strip()
     ranges, memory = document["ranges_by_volumes"], document["memory"]
     touched = ", ".join(f"{count} read {volumes} volume{'s' * (volumes != '1')}" for volumes, count in ranges.items())
-    growth = memory["peak_mib"] - memory["idle_mib"]
     return [
         "## What do two lost disks cost?",
-        paragraph("Six volumes with two parity shards and no read cache. The ratios compare reads without two volumes with reads of the "
-                  f"same objects from all six. The target is {DEGRADED_TARGET}x. Before each cold pass, the part files are removed from "
+        paragraph("Six volumes with two parity shards and no read cache. The ratios compare reads from four volumes with reads of the "
+                  "same objects from all six. Before each cold pass, the part files are removed from "
                   "the page cache. The bytes from the disk (with six / four volumes) and the decoded bytes are shares of the content. "
                   f"Medians of {document['rounds']} rounds of {document['seconds']:.0f} s, {machine}. Foreign load was not measured."),
         markdown([degraded_cells(read) for read in document["reads"]]),
         "## What do ranges and many uploads need with parity?",
-        paragraph(f"The same run. Of {sum(ranges.values())} aligned ranges of 4 KiB, {touched}, as inotify reports it. "
-                  f"The target is one volume: {met(list(ranges) == ['1'])}."),
-        paragraph(f"With {memory['uploads']} uploads of {memory['size'] >> 20} MiB at once, the memory of the process grew from "
-                  f"{memory['idle_mib']:.0f} MiB to a peak of {memory['peak_mib']:.0f} MiB. {memory['completed']:,} uploads were "
-                  f"completed, and {sum(memory['errors'].values()):,} failed. The target is a growth within the "
-                  f"[budget](../docs/guides/hardware.md#memory) of {memory['budget_mib']} MiB: "
-                  f"{met(growth <= memory['budget_mib'] and memory['completed'] > 0)}."),
+        paragraph(f"The same run. Of {sum(ranges.values())} aligned ranges of 4 KiB, {touched}, according to inotify."),
+        paragraph(f"With {memory['uploads']} concurrent uploads of {memory['size'] >> 20} MiB and a "
+                  f"[memory budget](../docs/guides/hardware.md#memory) of {memory['budget_mib']} MiB, the process grew from "
+                  f"{memory['idle_mib']:.0f} MiB to a peak of {memory['peak_mib']:.0f} MiB. {memory['completed']:,} uploads "
+                  f"completed, and {sum(memory['errors'].values()):,} failed."),
     ]
 
 
@@ -312,8 +273,7 @@ def capacity_cells(test: dict[str, Any]) -> dict[str, str]:
     disks = (f"{len(sizes)} × {size_text(test['bytes'] / len(sizes))}" if len(set(sizes)) == 1
              else f"{':'.join(map(str, sizes))}, {size_text(test['bytes'])} in all")
     return ({"disks": disks + ", extrapolated" * test["is_extrapolated"], "stored as": test["form"]}
-            | {f"of the {name}": f"{share:.1f} %" for name, share in test["shares"].items()}
-            | {"target": f"{test['bound']} % of the {test['basis']}: {met(test['is_met'])}"})
+            | {f"of the {name}": f"{share:.1f} %" for name, share in test["shares"].items()})
 
 
 def log_cells(name: str, groups: list[dict[str, int]]) -> dict[str, str]:
@@ -330,19 +290,20 @@ def capacity_sections(folder: pathlib.Path) -> list[str]:
     if filled := [test for test in tests if "shares" in test]:
         sections += [
             "## How much fits on the disks?",
-            paragraph("Clients write parts of 8 MiB until they get 507, with two parity shards or three copies. The table has the content "
-                      "as a share of the size of the file systems, of their space without the [reserve](../docs/reference/limits.md) and the metadata, and "
-                      "of the best possible use of that space. On small disks, the reserve is a tenth of the size. In the extrapolated rows, "
-                      "an unwritten file takes most of each disk, and counts as content at the cost that was measured for the rest. "
+            paragraph("Clients write parts of 8 MiB until the server returns 507, with two parity shards or three copies. The table "
+                      "shows the content as a share of the size of the file systems, of their space without the "
+                      "[reserve](../docs/reference/limits.md) and the metadata, and of the best possible use of that space. On small "
+                      "disks, the reserve is a tenth of the size. In the extrapolated rows, an unwritten file takes most of each "
+                      "disk, and counts as content at the cost measured for the rest. "
                       f"`conformance/drills/capacity.py` measured this on {', '.join(sorted({test['date'] for test in filled}))}."),
             markdown([capacity_cells(test) for test in filled])]
     for test in (test for test in tests if "logs" in test):
         rows = [log_cells(f"{group['count']} × {size_text(group['size'])}", [group]) for group in test["logs"]]
         sections += [
             "## How much space do JSON logs take?",
-            paragraph("Bytes on six volumes for each byte of generated logs. Both servers compress, and have two parity shards. Holdall's "
-                      "figures include its metadata, but not the limited logs of RocksDB. The target is less than MinIO for all objects "
-                      f"together: {met(test['is_met'])}. `conformance/drills/capacity.py` measured this on {test['date']}."),
+            paragraph("Bytes on six volumes per byte of generated logs. Both servers compress and use two parity shards. Holdall's "
+                      "figures include its metadata, but not RocksDB's logs, whose size is bounded. "
+                      f"`conformance/drills/capacity.py` measured this on {test['date']}."),
             markdown([*rows, log_cells("all", test["logs"])])]
     return sections
 
@@ -374,10 +335,12 @@ def page(folder: pathlib.Path) -> str:
     opening = "`make bench` measures and writes this page."
     if len(machines) == 1:
         opening += f" Measured on {machines.pop()}."
+    elif versions := sorted({version for machine in machines for version in re.findall(r"with holdall ([^,\s]+)", machine)}):
+        opening += f" The figures are for **Holdall {' and '.join(versions)}**."
     disturbed = sum(row.is_disturbed() for row in shown)
     if disturbed:
         opening += f" **The machine was not quiet:** {disturbed} of the {len(shown)} rows"
-        opening += " have too much [foreign load](#method) (†)."
+        opening += " had too much [foreign load](#method) (†)."
     return "\n\n".join(["# Performance", paragraph(opening), *sections, *shard_sections(folder), *capacity_sections(folder), METHOD,
                         peers(runs.values())]).rstrip() + "\n"
 

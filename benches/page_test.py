@@ -42,38 +42,33 @@ class Page(unittest.TestCase):
     def test_a_workload_of_two_runs_has_one_row_and_the_other_run_is_mentioned(self):
         self.write("servers", [measured("holdall", 120), measured("minio", 100)])
         self.write("uploads", [measured("holdall", 400), measured("minio", 100)])
-        self.assertEqual(self.rows(), ["| put 1MiB | 16 | 400 | 5.00 | 2.50 | 4.00x | 0.25x | met | 1.0 % |"])
+        self.assertEqual(self.rows(), ["| put 1MiB | 16 | 400 | 5.00 | 2.50 | 4.00x | 0.25x | 1.0 % |"])
         self.assertIn("1.20x", page.page(self.folder))
 
-    def test_missed_targets_are_named(self):
-        for ours, expected in [(measured("holdall", 200), "rate, CPU"), (measured("holdall", 400, server_cpu_us=9), "CPU")]:
-            self.write("uploads", [ours, measured("minio", 100)])
-            self.assertIn(f"**not met: {expected}**", self.rows()[0])
+    def test_parity_is_compared_with_the_other_server(self):
+        self.write("parity", [measured("holdall", 200), measured("minio-parity", 100)])
+        self.assertEqual(self.rows(), ["| put 1MiB | 16 | 200 | 5.00 | 5.00 | 2.00x | 0.50x | 1.0 % |"])
 
-    def test_parity_has_its_own_target(self):
-        for rate, expected in [(210, "| met |"), (160, "**not met: CPU**"), (140, "**not met: rate, CPU**")]:
-            self.write("parity", [measured("holdall", rate), measured("minio-parity", 100)])
-            self.assertIn(expected, self.rows()[0])
+    def test_the_results_of_the_shards_are_shown(self):
+        healthy = {"rate": 100, "cpu_us": 5, "from_disk": 1, "decoded": 0}
+        read = {"size": 1 << 20, "connections": 16, "is_cold": True, "healthy": healthy,
+                "degraded": healthy | {"rate": 69, "decoded": 0.3}}
+        memory = {"uploads": 500, "size": 4 << 20, "budget_mib": 256, "idle_mib": 50, "peak_mib": 320, "completed": 7, "errors": {}}
+        document = {"rounds": 1, "seconds": 2, "reads": [read], "ranges_by_volumes": {"1": 8, "2": 1}, "memory": memory}
+        (self.folder / "shards.json").write_text(json.dumps(document))
+        (self.folder / "shards.machine").write_text("a machine")
+        self.assertEqual(self.rows("get 1MiB"), ["| get 1MiB, cold | 16 | 100 | 0.69x | 1.00x | 100% / 100% | 30% |"])
+        text = " ".join(page.page(self.folder).split())
+        self.assertIn("8 read 1 volume, 1 read 2 volumes", text)
+        self.assertIn("of 256 MiB, the process grew from 50 MiB to a peak of 320 MiB", text)
 
-    def test_each_target_of_the_shards_can_be_missed(self):
-        for rate, ranges, peak, missed in [(70, {"1": 9}, 300, 0), (69, {"1": 8, "2": 1}, 320, 3)]:
-            healthy = {"rate": 100, "cpu_us": 5, "from_disk": 1, "decoded": 0}
-            read = {"size": 1 << 20, "connections": 16, "is_cold": True, "healthy": healthy,
-                    "degraded": healthy | {"rate": rate, "decoded": 0.3}}
-            memory = {"uploads": 500, "size": 4 << 20, "budget_mib": 256, "idle_mib": 50, "peak_mib": peak, "completed": 7, "errors": {}}
-            document = {"rounds": 1, "seconds": 2, "reads": [read], "ranges_by_volumes": ranges, "memory": memory}
-            (self.folder / "shards.json").write_text(json.dumps(document))
-            (self.folder / "shards.machine").write_text("a machine")
-            self.assertEqual(" ".join(page.page(self.folder).split()).count("**not met**"), missed)
-
-    def test_capacity_shows_the_share_of_the_size_and_what_the_target_applies_to(self):
+    def test_capacity_shows_the_shares_and_the_space_of_logs(self):
         filled = {"sizes": [1, 1, 1], "bytes": 3 << 30, "form": "4+2", "shares": {"size": 58, "space": 66, "optimum": 99},
                   "basis": "space", "bound": 65, "is_extrapolated": False, "is_met": True, "date": "2026-01-01"}
         logs = {"logs": [{"count": 2, "size": 1024, "ours": 1024, "theirs": 512}], "is_met": False, "date": "2026-01-01"}
         (self.folder / "capacity.json").write_text(json.dumps({"disks": filled, "logs": logs}))
-        self.assertEqual(self.rows("3 ×"), ["| 3 × 1 GiB | 4+2 | 58.0 % | 66.0 % | 99.0 % | 65 % of the space: met |"])
+        self.assertEqual(self.rows("3 ×"), ["| 3 × 1 GiB | 4+2 | 58.0 % | 66.0 % | 99.0 % |"])
         self.assertEqual(self.rows("all"), ["| all | 0.500 | 0.250 |"])
-        self.assertIn("**not met**", " ".join(page.page(self.folder).split()))
 
     def test_foreign_load_and_errors_of_any_server_are_marked(self):
         self.write("servers", [measured("holdall", 400), measured("minio", 100, others_percent=12.0, errors={"503": 7})])
@@ -87,6 +82,11 @@ class Page(unittest.TestCase):
         text = " ".join(page.page(self.folder).split())
         self.assertNotIn("Measured on", text)
         self.assertRegex(text, r"of 2 s, first\..*of 2 s, second\.")
+
+    def test_the_opening_names_the_measured_version(self):
+        self.write("servers", [measured("holdall", 400)], machine="2026-01-01 with holdall 0.1.0, 2 cores")
+        self.write("uploads", [measured("holdall", 400)], machine="2026-01-02 with holdall 0.1.0, 2 cores")
+        self.assertIn("The figures are for **Holdall 0.1.0**.", " ".join(page.page(self.folder).split()))
 
     def test_figures_that_were_not_measured_are_left_out(self):
         self.write("servers", [measured("holdall", 400, server_cpu_us=None, others_percent=None)])

@@ -139,23 +139,23 @@ def row(outcome, runs):
 
 
 METHOD = """
-Each test breaks a running server while clients write, read and delete. A ledger has every request and its answer. Afterwards every
-object is read and compared with the ledger. Tests with a figure under "blobs" also read and count every copy and shard on every
-volume, compute the parity again with code of their own, and run `holdall check --deep` on the stopped deployment. The tests
+Each test injects a fault into a running server while clients write, read and delete. A ledger records every request and response.
+Afterwards, every object is read and compared with the ledger. Tests with a figure under "blobs" also read and count every copy and
+shard on every volume, recompute the parity independently, and run `holdall check --deep` on the stopped deployment. The tests
 `killed` and `power lost` check only what clients read.
 
-    make test-all ARGS=drill                   # the short form of all tests, on a build of the profile quick
+    make test-all ARGS=drill                   # the short form of all tests, on a build with the quick profile
     make drill                                 # the full form, on a release build; writes this page
     make drill ARGS="--short --all-rounds"     # the short form with all kills, power cuts and pairs of disks; writes this page
     make drill ARGS="--only frozen --seed 7"   # some tests
 
-The short form causes each fault a few times on little data. The full form repeats many faults 20 times or more, and also has bounds
-for latencies and the rate of a refill. Most tests need root, for loop devices and mounts.
+The short form causes each fault a few times on little data. The full form repeats many faults 20 times or more, and also checks
+latencies and the repair rate. Most tests need root, for loop devices and mounts.
 
 - **Requests that failed**: at the first attempt / also after one retry. A client with one retry sees only the second number.
-- **Lost / torn / resurrected**: acknowledged writes that are missing, objects that are only partly there, and deleted objects that are back.
-- **Wrong bytes**: responses with other data than was written, at any time.
-- **Blobs**: blobs (parts of objects) after the test, by the number of their good copies, or of their data and parity shards.
+- **Lost / torn / resurrected**: acknowledged writes that are missing, partial objects, and deleted objects that reappeared.
+- **Wrong bytes**: responses that differ from what was written, at any time.
+- **Blobs**: blobs (parts of objects) after the test, by their number of intact copies, or of data and parity shards.
 - **Repaired in**: time from the end of the fault until every blob has all its copies or shards.
 """
 

@@ -78,10 +78,10 @@ def describe(program: str, arguments: argparse.Namespace) -> str:
         return subprocess.run(command, capture_output=True, text=True, check=False).stdout.strip() or "unknown"
 
     commit = output("git", "-C", str(ROOT), "describe", "--always", "--dirty", "--exclude=*")
-    company = "one test at a time" if arguments.jobs == 1 else f"{arguments.jobs} tests at a time, so the times are no benchmark"
+    company = "one test at a time" if arguments.jobs == 1 else f"{arguments.jobs} tests at a time, so the times are not a benchmark"
     form = "full form" if not arguments.short else "short form with all rounds" if arguments.all_rounds else "short form"
-    return (f"the {form} with a {pathlib.Path(program).parent.name} build of "
-            f"commit {commit}, on {datetime.datetime.now(datetime.UTC):%Y-%m-%d}, with the seed {arguments.seed}. The machine had "
+    return (f"the {form}, with a {pathlib.Path(program).parent.name} build of {output(program, '--version')} "
+            f"(commit {commit}), on {datetime.datetime.now(datetime.UTC):%Y-%m-%d}, with the seed {arguments.seed}. The machine had "
             f"{os.cpu_count()} cores, Linux {platform.release().split('-')[0]} and "
             f"{output('findmnt', '-n', '-o', 'FSTYPE', '-T', tempfile.gettempdir())}, and ran {company}.")
 
