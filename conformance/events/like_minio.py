@@ -1,7 +1,7 @@
 """Events as MinIO sends them. A real MinIO and Holdall get the same settings and requests, and their events are compared.
 
 `DIFFERENCES` lists what differs on purpose. Any other difference fails, and so does an entry that no longer applies or that
-docs/guides/events.md lacks.
+docs/reference/brokers.md lacks.
 """
 
 import collections
@@ -51,25 +51,25 @@ REGION = "eu-west-1"
 ARN = f"arn:minio:sqs:{REGION}:APP:webhook"
 USUAL = ["s3:ObjectCreated:*", "s3:ObjectRemoved:*", "s3:ObjectAccessed:*"]
 
-# A pattern for the names of observations, and the words with which docs/guides/events.md explains the difference.
+# A pattern for the names of observations, and the words with which docs/reference/brokers.md explains the difference.
 DIFFERENCES = [
     ("put the same tags: events", "Setting the same tags again has no event"),
     ("^plain.*delete of several missing keys: events", "DeleteObjects of a missing key sends `NoOP`"),
     ("^versioned.*: (delete of a missing key|delete of several missing keys|delete of a marker|server): events",
-     "the event says what has happened to delete markers"),
-    (r"^filter in/\?", "A `?` in a filter is no wildcard"),
+     "the event says what happened to delete markers"),
+    (r"^filter in/\?", "A `?` in a filter is not a wildcard"),
     ("^filter ab…ba", "Prefix and suffix may overlap"),
-    ("^name s3:ObjectTagging", "Rules can use the names of AWS, which MinIO refuses"),
+    ("^name s3:ObjectTagging", "Rules can use AWS names, which MinIO rejects"),
     ("configurationId$", "`configurationId` is the id of the rule"),
     ("ownerIdentity.principalId$", "`ownerIdentity` is the owner of the bucket"),
     ("x-minio-(deployment-id|origin-endpoint)$", "no `x-minio-deployment-id` and no `x-minio-origin-endpoint`"),
     (": (?!get:|get of|head|end)[^:]*: .*responseElements.content-length$", "`content-length` only for Get and Head"),
-    (": form: .*(userIdentity|requestParameters).principalId$", "The event of a form names the user who signed it"),
+    (": form: .*(userIdentity|requestParameters).principalId$", "The event for a POST form names the user who signed it"),
     (": server: .*(userIdentity|requestParameters|source.host|awsRegion|x-amz-id-2)|^removed bucket.*(request-id|userAgent)",
-     "Events of lifecycle rules and of deleted buckets name `s3.amazonaws.com`"),
+     "Events for lifecycle rules and deleted buckets name `s3.amazonaws.com`"),
     ("put of a folder: .*size$", "An empty object has `size` 0"),
     ("put of a folder: .*versionId$", "a key that ends with `/` has a version like any other"),
-    ("^request.headers.(user-agent|date|idempotency-key)", "the `User-Agent` of Holdall, a `Date` and an `Idempotency-Key`"),
+    ("^request.headers.(user-agent|date|idempotency-key)", "Holdall's `User-Agent`, a `Date` and an `Idempotency-Key`"),
     (r"^reply (0|[45]\d\d)$", "A refused event is sent again"),
     ("^reply 30[123]$|^redirects that lose", "The redirects 301, 302 and 303 count as refusals"),
 ]
@@ -383,8 +383,8 @@ register("replies of the hook", replies)
 
 def differences_are_documented(_: object) -> None:
     """Checks that each intended difference still exists, and that the manual has it."""
-    manual = " ".join((CONFORMANCE.parent / "docs/guides/events.md").read_text().split())
-    equal([words for _, words in DIFFERENCES if words not in manual], [], "differences that docs/guides/events.md lacks")
+    manual = " ".join((CONFORMANCE.parent / "docs/reference/brokers.md").read_text().split())
+    equal([words for _, words in DIFFERENCES if words not in manual], [], "differences that docs/reference/brokers.md lacks")
     if SIDES:
         equal([pattern for pattern, _ in DIFFERENCES if pattern not in applied], [], "differences that no longer exist")
 
