@@ -31,7 +31,7 @@ HEADERS = ("content-type", "cache-control", "content-disposition", "content-enco
            "x-amz-website-redirect-location", "x-amz-server-side-encryption")
 HOLDALL_HEADERS = ("x-amz-storage-class", "x-amz-checksum-type", *map(header_of, ALGORITHMS))
 
-# The fields that docs/guides/replication.md does not promise, for each kind of target.
+# The fields that docs/reference/replication-behaviour.md does not promise, for each kind of target.
 NOT_PROMISED: dict[str, tuple[str, ...]] = {
     "Holdall": (),
     "MinIO": HOLDALL_HEADERS,

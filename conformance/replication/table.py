@@ -44,7 +44,7 @@ Target = Site | Other | Strict
 # The objects of this target pass through a second Holdall, which copies its replicas on.
 CHAIN = "strict at the end of a chain"
 
-# How to create each target, and the row of the table in docs/guides/replication.md that applies to it.
+# How to create each target, and the row of the table in docs/reference/replication-behaviour.md that applies to it.
 TARGETS: dict[str, tuple[Callable[[pathlib.Path], Target], str]] = {
     "Holdall": (lambda folder: Site(folder, "target"), "Holdall"),
     "MinIO": (lambda folder: Minio(folder, lock=True), "MinIO"),
