@@ -199,7 +199,7 @@ class Round:
         return differences + [f"effect, {name}: MinIO {old_state.get(name)}, Holdall {new_state.get(name)}" for name in sorted(changed)]
 
     def purpose(self, name: str, old: str) -> str | None:
-        """Returns why Holdall refuses a request that MinIO does not. docs/guides/from-minio.md lists each reason."""
+        """Returns why Holdall refuses a request that MinIO does not. docs/reference/minio-policies.md lists each reason."""
         if self.key is None and name.endswith("Bucket policy"):
             return "anonymous callers cannot read or change the policy"
         if name == "PutObject with-hold":
