@@ -48,8 +48,8 @@ REASONS = {
     "ceph-anonymous-list": "AWS does not list buckets for anonymous requests.",
     "ceph-arn": "The cases use ARNs of roles and providers without an account: `arn:aws:iam:::role/…`. On AWS they have one: `arn:aws:iam::account:role/role-name-with-path`.",
     "ceph-cloud-tier": "Ceph's own names for objects that it has moved to another cloud.",
-    "ceph-conditional-delete": "On AWS, a conditional delete of a missing object gets 404 (\"you will receive a 404 Not Found response, as the object key no longer exists\"). The cases expect 204.",
-    "ceph-expires": "The case expects 403 for a presigned URL of more than seven days. AWS answers 400, `AuthorizationQueryParametersError`.",
+    "ceph-conditional-delete": "On AWS, a conditional delete of a missing object returns 404 (\"you will receive a 404 Not Found response, as the object key no longer exists\"). The cases expect 204.",
+    "ceph-expires": "The case expects 403 for a presigned URL of more than seven days. AWS returns 400, `AuthorizationQueryParametersError`.",
     "ceph-header": "Headers and parameters that only Ceph has (`x-rgw-…`, `allow-unordered`, `?usage`).",
     "ceph-initiator": "\"If the initiator is an IAM user, this element provides the user ARN\". The case expects a canonical id.",
     "ceph-json-output": "Results are JSON when `OutputSerialization` is JSON. The cases expect bare numbers.",
@@ -60,7 +60,7 @@ REASONS = {
     "ceph-select-errors": "A column that is missing in the header is `MissingHeaders` on AWS. The case expects other errors.",
     "ceph-session-actions": "The policies use `sts:authentication`, which only Ceph has.",
     "ceph-tenants": "Buckets and accounts of another tenant, as `tenant:bucket` and `arn:aws:iam::s3tenant1:root`. On AWS an account has twelve digits.",
-    "client-mends-it": "The cases remove a header, but current versions of boto3 add it again before they sign. The server gets a correct request.",
+    "client-mends-it": "The cases remove a header, but current versions of boto3 add it again before they sign. The server receives a valid request.",
     "default-kms-key": "\"If you don't specify a key, Amazon S3 uses the AWS managed key\". The case expects an error.",
     "directory-buckets": "Size and time as conditions of a delete: \"This functionality is only supported for directory buckets.\"",
     "metadata-bytes": "The client sends a value as UTF-8 and expects it back as ISO 8859-1. Holdall returns the bytes that it was sent.",
@@ -75,11 +75,11 @@ REASONS = {
     "recorded-completion-key": "An upload with SSE-C and without a checksum algorithm is completed without the key. Recorded on AWS by LocalStack's `test_multipart_upload_sse_c`.",
     "recorded-copy-range": "A copy range beyond the source is `InvalidArgument`, not `InvalidRange`. Recorded on AWS by LocalStack's `test_upload_part_copy_range`.",
     "recorded-grants": "The owner's grant comes first, not last. Recorded on AWS by LocalStack's `test_s3_bucket_acl`.",
-    "recorded-key-id": "The id of a key is returned as an ARN, not as it was sent. Recorded on AWS by LocalStack's `test_s3_multipart_upload_sse`.",
+    "recorded-key-id": "A KMS key id is returned as an ARN, not as it was sent. Recorded on AWS by LocalStack's `test_s3_multipart_upload_sse`.",
     "recorded-no-parts": "A completion without a body is `InvalidRequest`, not `MalformedXML`. Recorded on AWS by LocalStack's `test_multipart_complete_multipart_too_small`.",
-    "recorded-owner": "An expected owner that is no account id gets 400, not 403. Recorded on AWS by LocalStack's `test_get_bucket_policy_invalid_account_id`.",
-    "recorded-part-number": "A part that the object does not have gets 416, not 400. Recorded on AWS by LocalStack's `test_get_object_part`.",
-    "wrong-key-is-403": "A wrong SSE-C key gets 403 on AWS. The cases expect 400.",
+    "recorded-owner": "An expected owner that is not an account id returns 400, not 403. Recorded on AWS by LocalStack's `test_get_bucket_policy_invalid_account_id`.",
+    "recorded-part-number": "A nonexistent part returns 416, not 400. Recorded on AWS by LocalStack's `test_get_object_part`.",
+    "wrong-key-is-403": "A wrong SSE-C key returns 403 on AWS. The cases expect 400.",
 }
 
 
@@ -107,13 +107,13 @@ def main():
 
     text = [BEGIN, ""]
     text += ["| cases that pass | cases | Holdall | SeaweedFS 4.48 | Garage 2.5.0 |", "|---|---:|---:|---:|---:|"]
-    text.append(f"| **core**: only features of S3 at AWS | {len(core)} | {len(core & passes)} | 367 | 216 |")
+    text.append(f"| **core**: AWS S3 features only | {len(core)} | {len(core & passes)} | 367 | 216 |")
     text.append(f"| cases that AWS should pass, according to the suite | {len(on_aws)} | {len(on_aws & passes)} | 411 | 252 |")
     text.append(f"| all cases | {len(expected)} | {len(passes)} | 461 | 282 |")
     for area, (words, seaweedfs, garage) in AREAS.items():
         of_area = {case for case in core if re.search(words, case.split("::")[1].split("[")[0])}
         text.append(f"| core: {area} | {len(of_area)} | {len(of_area & passes)} | {seaweedfs} | {garage} |")
-    text += ["", "Reasons for the cases that do not pass:", "", "| cases | of these core | reason |", "|---:|---:|---|"]
+    text += ["", "Reasons for the cases that do not pass:", "", "| cases | core cases | reason |", "|---:|---:|---|"]
     in_core = collections.Counter(kind.split(":")[1] for case, kind in expected.items() if kind.startswith("not-s3:") and case in core)
     for reason, count in sorted(reasons.items(), key=lambda item: (-item[1], item[0])):
         text.append(f"| {count} | {in_core[reason] or ''} | {REASONS[reason]} |")

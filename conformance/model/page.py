@@ -36,11 +36,11 @@ def generated(world):
     parameters = [[", ".join(f"`{name}`" for name in group), kind, reason] for kind, reason, group in found if kind != "document"]
     fields = [[", ".join(group), reason] for kind, reason, group in found if kind == "document"]
     return "\n".join([
-        f"\nThe model of S3 in botocore {botocore.__version__} has {len(names)} operations, and {len(working)} of them work.\n",
+        f"\nThe S3 model in botocore {botocore.__version__} has {len(names)} operations, and {len(working)} of them work.\n",
         table(["operations", "", "reason"], operations),
-        "These operations read each of their parameters, in a header or in a signed query, except the following.\n",
+        "These operations honour all their parameters, as headers or in a signed query, except the following.\n",
         table(["parameter", "", "reason"], parameters),
-        "They keep each field of their documents, and refuse those for the following.\n",
+        "They store every field of their request documents, except these, which they refuse.\n",
         table(["operations", "refused fields"], fields),
         "",
     ])
