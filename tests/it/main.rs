@@ -10,6 +10,7 @@ mod clouds;
 mod encryption;
 mod harness;
 mod identity;
+mod limits_page;
 mod mail;
 mod mounts;
 mod old_server;
