@@ -4,6 +4,8 @@
 //! after `crate::`, no globs, no `super::super`. Comments and the contents of strings are removed before the search.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
+#[path = "tidy/documents.rs"]
+mod documents;
 #[path = "tidy/gateway.rs"]
 mod gateway;
 #[path = "tidy/homes.rs"]
@@ -193,12 +195,6 @@ fn files_contain_no_paths_of_a_machine() {
     report(problems);
 }
 
-#[test]
-fn documents_refer_to_existing_files() {
-    let documents = tree(&root(), &["md"]);
-    report(documents.iter().flat_map(|(path, text)| dead_names(path, text)).collect());
-}
-
 /// The image is built from some folders only.
 #[test]
 fn the_image_has_every_file_that_the_program_contains() {
@@ -246,8 +242,6 @@ fn every_rule_can_fail() {
         foreign_hosts("conformance/package-lock.json", "\"resolved\": \"https://mirror.example.net/a.tgz\""),
         language("src/select/mod.rs", "/// Whether there is a row.\n/// What follows is the same sentence."),
         language("src/select/mod.rs", "    // The row is read\n    // anew."),
-        dead_names("docs/x.md", "see `src/nowhere.rs` and `src/*.rs`"),
-        dead_names("docs/x.md", "see [here](nowhere.md) and [there](https://example.net)"),
     ];
     for (number, problems) in violations.iter().enumerate() {
         assert_eq!(problems.len(), 1, "violation {number}: {problems:?}");
@@ -379,37 +373,6 @@ fn machine_paths(path: &str, text: &str) -> Vec<String> {
     }
     problems.dedup();
     problems
-}
-
-/// Finds paths in backquotes and relative links to files that do not exist.
-fn dead_names(path: &str, text: &str) -> Vec<String> {
-    let folder = Path::new(path).parent().unwrap_or_else(|| Path::new(""));
-    let tops = [
-        "src/",
-        "crates/",
-        "tests/",
-        "docs/",
-        "setup/",
-        "conformance/",
-        "s3-tests/",
-        "benches/",
-        "docker/",
-        "deploy/",
-    ];
-    let quoted =
-        text.split('`').skip(1).step_by(2).filter(|name| tops.iter().any(|top| name.starts_with(top)));
-    // Shell commands and patterns are no paths.
-    let quoted =
-        quoted.filter(|name| !name.contains([' ', '*', '<', '{', '…', '\n'])).map(|name| root().join(name));
-    let links = text.split("](").skip(1).filter_map(|rest| rest.split([')', '#']).next());
-    let links = links
-        .filter(|link| !link.is_empty() && !link.contains(':'))
-        .map(|link| root().join(folder).join(link));
-    let dead = quoted.chain(links).filter(|file| !file.exists());
-    dead.map(|file| {
-        format!("{path}: {} does not exist", file.strip_prefix(root()).unwrap_or(&file).display())
-    })
-    .collect()
 }
 
 fn foreign_hosts(path: &str, text: &str) -> Vec<String> {
