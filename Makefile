@@ -4,7 +4,7 @@
 SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help run build check test test-all test-deploy select conformance s3-tests model simulate bench profile instructions drill fleet races route-costs image package
+.PHONY: help run build check docs reference test test-all test-deploy select conformance s3-tests model simulate bench profile instructions drill fleet races route-costs image package
 
 # Installs and builds what the machine lacks, and sets the environment of a build in the recipe.
 environment := environment=$$(setup/env.sh) && eval "$$environment"
@@ -17,7 +17,9 @@ quick := $(environment) && $(announce) && cargo build --profile quick --locked -
 help:
 	@echo "make run          build the server quickly and start it on ./data (ARGS=\"--address 0.0.0.0:9000 /mnt/disk1\")"
 	@echo "make build        build the server as it is shipped, and print its path"
-	@echo "make check        formatting, lints, the rules of tests/tidy.rs, the alerts and the Helm chart"
+	@echo "make check        formatting, lints, the rules of tests/tidy.rs, the alerts, the Helm chart and the manual"
+	@echo "make docs         build the manual as a website with search, and print its folder (ARGS=serve to read it)"
+	@echo "make reference    rewrite the pages of docs/reference that are generated from the code"
 	@echo "make test         everything that must pass before a change is merged (ARGS=\"cargo boto3\" for some steps, ARGS=--list)"
 	@echo "make test-all     the same and the slow suites, before a release (ARGS=extra for the slow ones only)"
 	@echo "make test-deploy  run the images, the compose files, the package and the Helm chart, as root (ARGS=deploy-chart)"
@@ -44,6 +46,13 @@ build:
 
 check:
 	@$(environment) && tests/run.sh check
+
+docs:
+	@deploy/manual/build.sh $(ARGS)
+
+reference:
+	@$(environment) && HOLDALL_RECORD=1 cargo test --locked --workspace --features failpoints,select,hdfs --lib --test it -- \
+	    reference_page_is_current
 
 test:
 	@$(environment) && tests/run.sh $(or $(ARGS),test)

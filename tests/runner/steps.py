@@ -187,6 +187,8 @@ STEPS = [
     check("advisories", "tests/advisories.sh"),
     check("licences", 'deny=$(setup/cargo-deny.sh); "$deny" --log-level error check licenses bans sources'),
     check("alerts", "deploy/monitoring/check.sh"),
+    check("manual", 'deploy/manual/build.sh "$TEST_LOGS/manual"'),
+    Step("manual-tests", f'python=$(setup/python.sh); PATH=$python:$PATH {UNITTESTS} deploy/manual', CHECK, load=0.5),
     Step("helm", "deploy/helm/check.sh", CHECK, load=0.5),
     Step("runner-tests", f"{UNITTESTS} tests/runner", CHECK, load=0.5),
     Step("drill-tests", f"{UNITTESTS} conformance/drills", CHECK, load=0.5),

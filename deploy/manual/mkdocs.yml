@@ -1,0 +1,19 @@
+# The manual as a website; `make docs` builds it. hooks.py takes the navigation from docs/README.md.
+site_name: Holdall
+docs_dir: ../../docs
+# Pages stay readable from a folder. Only the search needs a web server.
+use_directory_urls: false
+hooks: [hooks.py]
+extra_css: [manual.css]
+theme:
+  name: readthedocs
+  # It would load a script from another server.
+  highlightjs: false
+markdown_extensions:
+  - toc:
+      permalink: "#"
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
