@@ -12,7 +12,7 @@ from mkdocs.structure.pages import Page
 
 INDEX = "README.md"
 # Beginning of a page that exists only because the messages of released versions name it.
-POINTER = "This page has moved to "
+POINTER = "This page "
 LINK = re.compile(r"\[([^\[\]]*)\]\(([^)#\s]*)(#[^)\s]*)?\)")
 
 Navigation = list[str | dict[str, "str | Navigation"]]
@@ -70,6 +70,26 @@ def with_source_links(page: str, text: str, source_url: str) -> str:
     return LINK.sub(replacement, text)
 
 
+def with_wide_lists(text: str) -> str:
+    """Indents the content of list items by four spaces. GitHub aligns it with the text of the item, which MkDocs misreads."""
+    lines = [""]
+    marker_width = 0
+    has_paragraphs = False
+    for line in text.splitlines():
+        if marker := re.match(r"(?:[-*]|\d+\.) ", line):
+            if lines[-1] and (has_paragraphs or not marker_width):
+                lines.append("")
+            marker_width, has_paragraphs = marker.end(), False
+        elif not line:
+            has_paragraphs = True
+        elif marker_width and line.startswith(" " * marker_width):
+            line = "    " + line[marker_width:]
+        elif has_paragraphs:
+            marker_width = 0
+        lines.append(line)
+    return "\n".join(lines[1:])
+
+
 def slug(heading: str, separator: str) -> str:
     """Returns the anchor that GitHub gives a heading, so that the same links work in both places."""
     return re.sub(r"[^\w\- ]", "", heading.strip().lower()).replace(" ", separator)
@@ -88,4 +108,4 @@ def on_files(files: Files, config: MkDocsConfig) -> None:
 
 
 def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, files: Files) -> str:
-    return with_source_links(page.file.src_uri, markdown, os.environ.get("HOLDALL_SOURCE_URL", ""))
+    return with_source_links(page.file.src_uri, with_wide_lists(markdown), os.environ.get("HOLDALL_SOURCE_URL", ""))

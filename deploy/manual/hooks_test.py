@@ -42,6 +42,11 @@ class Manual(unittest.TestCase):
         _, site = self.build({}, "https://example.net/tree/")
         self.assertIn('href="https://example.net/tree/benches/run.sh"', (site / "a.html").read_text())
 
+    def test_numbered_steps_keep_their_code_and_their_numbers(self):
+        _, site = self.build({"a.md": "# A\n\nDo this:\n1. Run:\n\n       first\n\n   Wait.\n2. Stop.\n"})
+        steps = r"<ol>\s*<li>\s*<p>Run:</p>\s*<pre><code>first\s*</code></pre>\s*<p>Wait.</p>\s*</li>\s*<li>\s*<p>Stop."
+        self.assertRegex((site / "a.html").read_text(), steps)
+
     def test_an_unlisted_page_and_a_dead_anchor_fail_the_build(self):
         for changes, named in [({"c.md": "# C\n"}, "c.md"), ({"b.md": "# Renamed\n"}, "#b--c")]:
             result, _ = self.build(changes)

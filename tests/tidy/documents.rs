@@ -22,7 +22,7 @@ const TOP_FOLDERS: [&str; 10] = [
 ];
 
 /// Beginning of a page that exists only because the messages of released versions name it.
-const POINTER: &str = "This page has moved to ";
+const POINTER: &str = "This page ";
 
 /// Files that name former or missing pages on purpose: output of released versions, and examples for this rule.
 const EXEMPT: [&str; 2] = ["tests/fixtures/", "tests/tidy/documents.rs"];
