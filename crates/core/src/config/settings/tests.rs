@@ -51,7 +51,7 @@ const SECTIONS: [(&str, &str, &str); 28] = [
     ("log", "Log", "See [Monitoring](../guides/monitoring.md)."),
     ("traces", "Traces", "See [Monitoring](../guides/monitoring.md)."),
     ("audit", "Audit log", "See [Monitoring](../guides/monitoring.md)."),
-    ("setup", "Set-up file", "See [Identities](../guides/identity.md)."),
+    ("setup", "Setup file", "See [Setup file](setup-file.md)."),
     ("outgoing", "Connections to other servers", "See [Outgoing connections](outgoing.md)."),
     (
         "temporary",
