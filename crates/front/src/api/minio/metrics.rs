@@ -15,7 +15,6 @@ use crate::gateway::request::Request;
 use crate::http::reply::Reply;
 use crate::ops::Service;
 use crate::ops::quota::BucketUsage;
-use crate::ops::server_info::ServerInfo;
 use crate::policy::RequiredPermission;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
@@ -61,12 +60,16 @@ pub(super) async fn page(
     let metrics = admitted.call("metrics", async |service, context| {
         let permission = RequiredPermission::new("admin:Prometheus", None, None);
         service.authorize_administration(&context, &permission, MAIN_CANONICAL_ID)?;
-        let info = service.server_info().await?;
-        let (buckets, has_more) = service.first_bucket_usage(BUCKETS_MAX).await?;
-        let mut all = of_server(service, &info);
-        all.extend(of_volumes(&info.volumes).into_iter().chain(of_buckets(&buckets)));
+        let volumes = service.store().volumes().list();
+        let mut all = of_server(service, &volumes);
+        all.extend(of_volumes(&volumes));
+        // The counts need every database. The other metrics matter most while one is unreachable.
+        let omits_buckets = of_contents(service).await.map(|(counts, has_more)| {
+            all.extend(counts);
+            has_more
+        });
         all.extend(of_requests(&own, if version_2.is_some() { "api" } else { "name" }));
-        Ok((all, has_more))
+        Ok((all, omits_buckets))
     });
     let (metrics, omits_buckets) = metrics.await?;
     let group = path.strip_prefix(VERSION_3).unwrap_or_default().trim_matches('/').replace('/', "_");
@@ -93,11 +96,14 @@ pub(super) async fn page(
     if !is_known {
         let message =
             "Holdall does not have this group of MinIO's metrics. /minio/metrics/v3 has all metrics.";
-        return Err(Error::with(ErrorCode::NotImplemented, message));
+        // A page that consists of counts fails with them.
+        return Err(omits_buckets.err().unwrap_or_else(|| Error::with(ErrorCode::NotImplemented, message)));
     }
-    if omits_buckets {
-        let _ = writeln!(text, "# Only the first {BUCKETS_MAX} buckets have metrics of their own.");
-    }
+    let _ = match omits_buckets {
+        Ok(false) => Ok(()),
+        Ok(true) => writeln!(text, "# Only the first {BUCKETS_MAX} buckets have metrics of their own."),
+        Err(_) => writeln!(text, "# Bucket and object counts are omitted: the metadata cannot be read."),
+    };
     if version_2.map_or(group.is_empty(), |(.., has_own)| *has_own) {
         text.push_str(&own);
     }
@@ -109,22 +115,34 @@ fn label(name: &str, value: &str) -> String {
     format!("{name}=\"{}\",", value.replace('\\', r"\\").replace('"', "\\\"").replace('\n', r"\n"))
 }
 
-fn of_server(service: &Service, info: &ServerInfo) -> Vec<MinioMetric> {
-    let sum = |figure: fn(&VolumeStatus) -> u64| info.volumes.iter().map(figure).sum::<u64>();
-    let (total, free) = (sum(|volume| volume.capacity_bytes), sum(free_bytes));
-    let (drives, online) =
-        (sum(|_| 1), sum(|volume| u64::from(server_info::state(volume) == server_info::OK)));
-    let pools = service.pools();
-    let mut figures = vec![
-        (
-            "cluster_health_status",
-            "cluster_erasure_set_overall_health",
-            u64::from(service.check_ready().is_ok() && service.has_read_quorum()),
-        ),
+/// Returns a metric without labels from its two names and its value.
+fn unlabelled((old, new, value): (&'static str, &'static str, u64)) -> MinioMetric {
+    MinioMetric { names: (old, new), values: vec![(String::new(), value)] }
+}
+
+/// Returns the metrics that count buckets and objects, and whether some buckets have none of their own.
+async fn of_contents(service: &Service) -> Result<(Vec<MinioMetric>, bool), Error> {
+    let info = service.server_info().await?;
+    let (buckets, has_more) = service.first_bucket_usage(BUCKETS_MAX).await?;
+    let totals = [
         ("cluster_bucket_total", "cluster_usage_objects_buckets_count", info.buckets),
         ("cluster_usage_total_bytes", "cluster_usage_objects_total_bytes", info.bytes),
         ("cluster_usage_object_total", "cluster_usage_objects_count", info.objects),
     ];
+    Ok((totals.into_iter().map(unlabelled).chain(of_buckets(&buckets)).collect(), has_more))
+}
+
+fn of_server(service: &Service, volumes: &[VolumeStatus]) -> Vec<MinioMetric> {
+    let sum = |figure: fn(&VolumeStatus) -> u64| volumes.iter().map(figure).sum::<u64>();
+    let (total, free) = (sum(|volume| volume.capacity_bytes), sum(free_bytes));
+    let (drives, online) =
+        (sum(|_| 1), sum(|volume| u64::from(server_info::state(volume) == server_info::OK)));
+    let pools = service.pools();
+    let mut figures = vec![(
+        "cluster_health_status",
+        "cluster_erasure_set_overall_health",
+        u64::from(service.check_ready().is_ok() && service.has_read_quorum()),
+    )];
     // Servers that share a part store have no volumes, and zeros would look like a full disk.
     if drives > 0 {
         figures.extend([
@@ -147,8 +165,7 @@ fn of_server(service: &Service, info: &ServerInfo) -> Vec<MinioMetric> {
             ),
         ]);
     }
-    let metric = |(old, new, value)| MinioMetric { names: (old, new), values: vec![(String::new(), value)] };
-    figures.into_iter().map(metric).collect()
+    figures.into_iter().map(unlabelled).collect()
 }
 
 fn free_bytes(volume: &VolumeStatus) -> u64 {

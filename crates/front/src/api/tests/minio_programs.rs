@@ -26,6 +26,8 @@ use crate::auth::Secret;
 use crate::auth::sign;
 use crate::auth::sign::Credentials;
 use crate::auth::sign::SignedPayload;
+use crate::meta::Transaction;
+use crate::meta::keys::bucket_index;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
 
@@ -279,6 +281,26 @@ async fn metrics_need_a_valid_token_and_a_permission() {
     ] {
         assert_eq!(server.scrape("v2/metrics/cluster", &refused).await.status, 403, "{refused}");
     }
+}
+
+#[actix_rt::test]
+async fn metrics_omit_only_the_counts_that_cannot_be_read() {
+    let server = Server::with_bucket().await;
+    let mut damage = Transaction::new();
+    damage.put_empty(bucket_index::daily_totals());
+    assert!(server.fixture.store.identities().commit(damage).await.unwrap());
+    let root = token(ACCESS_KEY, &secret(), "prometheus", SystemClock.now().as_secs() + 3600);
+    let page = server.scrape("v2/metrics/cluster", &root).await;
+    assert_eq!(page.status, 200);
+    for (part, is_present) in [
+        ("minio_cluster_health_status{", true),
+        ("holdall_received_bytes_total ", true),
+        ("counts are omitted", true),
+        ("minio_cluster_bucket_total", false),
+    ] {
+        assert_eq!(page.text().contains(part), is_present, "{part}: {}", page.text());
+    }
+    assert_eq!(server.scrape("v2/metrics/bucket", &root).await.status, 500);
 }
 
 #[actix_rt::test]
