@@ -16,6 +16,17 @@ use crate::s3::date;
 /// Advice after a scrub that found problems. Its result stays in the reasons until the next scrub ends.
 const SCRUB_AGAIN: &str = "run `holdall job start scrub` after the repair to check again";
 
+/// Jobs whose pause is a problem in itself, each with its consequence. The pause of other jobs shows as a queue or a delay.
+const VITAL_JOBS: [(&str, &str); 7] = [
+    ("acme", "certificates are not renewed"),
+    ("certificates", "new certificates are not loaded, and nothing warns before one expires"),
+    ("vault", "the token for Vault is not renewed"),
+    ("directory", "people who leave the directory or the identity provider keep their access"),
+    ("mail", "no mail is sent"),
+    ("read-protection", "long downloads can lose their parts"),
+    ("health", "the metrics and alerts about the health are outdated"),
+];
+
 /// Returns the problems of the blobs on volumes, one sentence each. The list is empty if all acknowledged data has all its copies
 /// or shards, as far as is known. `weaker` is the number of complete blobs with too low a parity.
 pub(super) fn blob_problems(redundancy: &Redundancy, weaker: u64, jobs: &[Job]) -> Vec<String> {
@@ -141,8 +152,12 @@ pub(super) fn part_problems(redundancy: &Redundancy) -> Vec<String> {
     reasons
 }
 
-/// Returns a reason if the last step of a job has failed.
+/// Returns a reason if the last step of a job has failed, or if one of [`VITAL_JOBS`] is paused.
 pub(super) fn job_problem(job: &Job) -> Option<String> {
+    if job.state == "paused" {
+        let (name, effect) = VITAL_JOBS.iter().find(|(name, _)| *name == job.name)?;
+        return Some(format!("the job {name} is paused, so {effect}: run `holdall job resume {name}`"));
+    }
     let why = job.last_error.as_deref().unwrap_or("the reason is unknown");
     (job.state == "failed").then(|| format!("the job {} failed and will retry: {why}", job.name))
 }

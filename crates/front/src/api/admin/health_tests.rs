@@ -29,6 +29,15 @@ fn a_healthy_server_has_no_reasons() {
 }
 
 #[test]
+fn a_pause_that_nothing_else_would_reveal_is_a_reason() {
+    for name in ["acme", "certificates", "vault", "directory", "mail", "read-protection", "health"] {
+        assert_eq!(job_problem(&job(name)), None);
+        let reason = job_problem(&Job { state: "paused".to_owned(), ..job(name) }).unwrap();
+        assert!(reason.ends_with(&format!("run `holdall job resume {name}`")), "{reason}");
+    }
+}
+
+#[test]
 fn every_problem_is_a_reason() {
     let one = |reasons: Vec<String>| {
         assert_eq!(reasons.len(), 1, "{reasons:?}");
