@@ -87,6 +87,7 @@ pub(crate) fn run(
         };
         let before = at_rest().await?;
         report.rows = engines.store.maintenance().check_rows(examples_max).await?;
+        engines.store.maintenance().check_empty_tables(&mut report.rows).await?;
         if at_rest().await? != before {
             return Err(Error::Other("buckets have moved during the check; run it again".to_owned()));
         }

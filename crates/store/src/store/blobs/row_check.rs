@@ -5,11 +5,13 @@ use futures_util::StreamExt as _;
 use futures_util::TryStreamExt as _;
 use futures_util::stream;
 
+use crate::base::MAIN_CANONICAL_ID;
 use crate::meta::ColumnFamily;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::keys;
 use crate::meta::keys::ParsedKey;
+use crate::meta::keys::SystemRow;
 use crate::meta::records;
 use crate::meta::records::Empty;
 use crate::meta::records::Layout;
@@ -55,6 +57,71 @@ impl BlobMaintenance<'_> {
             findings.add(|| "there are objects, but no bucket".to_owned());
         }
         Ok(findings)
+    }
+
+    /// Reports the tables of uploads and identities if they are empty, although other rows prove that they had content. A restore
+    /// fills a table completely or not at all. A rebuild also loses accounts, so an adoption must not depend on this check.
+    #[doc(hidden)]
+    pub async fn check_empty_tables(self, findings: &mut RowFindings) -> Result<(), Error> {
+        let parts = keys::all(ColumnFamily::Part);
+        if let Some(row) = self.proof_of(ColumnFamily::Upload, parts, async |_| Ok(true)).await? {
+            findings.add(|| format!("there are no uploads, but {} needs one", describe(&row)));
+        }
+        // All rows about people have the prefix of the profiles.
+        let system = [SystemRow::KeyState, SystemRow::LinkState, SystemRow::Profile].map(SystemRow::row);
+        for prefix in [keys::all(ColumnFamily::Bucket)].into_iter().chain(system) {
+            let needs = async |row: &RowKey| self.needs_identity(row).await;
+            if let Some(row) = self.proof_of(ColumnFamily::Identity, prefix, needs).await? {
+                findings.add(|| {
+                    format!("there are no accounts, users or keys, but {} needs one", describe(&row))
+                });
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// If a table is empty, returns the first row with this prefix that `needs` a row of it.
+    async fn proof_of(
+        self,
+        table: ColumnFamily,
+        prefix: RowKey,
+        needs: impl AsyncFn(&RowKey) -> Result<bool, Error>,
+    ) -> Result<Option<RowKey>, Error> {
+        let (metadata, mut after) = (&self.store.metadata, None);
+        loop {
+            let rows = metadata.scan::<Empty>(prefix.clone(), after, BATCH).await?;
+            if rows.is_empty() || self.has_row::<Empty>(keys::all(table)).await? {
+                return Ok(None);
+            }
+            for (key, row) in &rows {
+                // Only a row that is unchanged has existed while the table was empty.
+                if needs(key).await?
+                    && metadata.get::<Empty>(key).await?.is_some_and(|again| again.revision == row.revision)
+                {
+                    return Ok(Some(key.clone()));
+                }
+            }
+            after = rows.into_iter().last().map(|(last, _)| last);
+        }
+    }
+
+    /// Returns whether a row exists only together with an account, a user, an access key or a link.
+    async fn needs_identity(self, row: &RowKey) -> Result<bool, Error> {
+        let metadata = &self.store.metadata;
+        if matches!(row.parse(), Some(ParsedKey::Bucket(_))) {
+            let bucket = metadata.get::<records::Bucket>(row).await?;
+            return Ok(bucket.is_some_and(|bucket| bucket.record.owner != MAIN_CANONICAL_ID));
+        }
+        Ok(match SystemRow::of(row) {
+            Some(SystemRow::KeyState | SystemRow::LinkState | SystemRow::AppPasswords) => true,
+            // An empty profile can outlast its user.
+            Some(SystemRow::Profile) => {
+                let profile = metadata.get::<records::UserProfile>(row).await?;
+                profile.is_some_and(|profile| profile.record != records::UserProfile::default())
+            }
+            _ => false,
+        })
     }
 
     async fn check_table<R: Record>(

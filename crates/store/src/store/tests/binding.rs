@@ -308,6 +308,37 @@ fn a_restore_that_broke_off_is_not_adopted() {
 
 #[test]
 #[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn empty_tables_are_found_if_other_rows_need_them() {
+    let (database, parts) = (TestDatabase::create("empty_tables"), Arc::<ObservedStore>::default());
+    let server = database.run(start(&database, &parts)).unwrap();
+    let found = || {
+        let mut findings = database.run(server.maintenance().check_rows(10)).unwrap();
+        database.run(server.maintenance().check_empty_tables(&mut findings)).unwrap();
+        findings.examples.join("; ")
+    };
+    let (main, mut profile) = (crate::base::AccountId::MAIN, records::UserProfile::default());
+    let row = || crate::meta::keys::identity::profile(main, "mia");
+    database.run(server.put_row(row(), &profile)).unwrap();
+    assert_eq!(found(), "");
+    profile.email = Some("mia@example.com".to_owned());
+    database.run(server.put_row(row(), &profile)).unwrap();
+    assert!(found().contains("no accounts, users or keys"), "{}", found());
+
+    database.run(bucket(&server));
+    assert!(found().contains("but the bucket"), "{}", found());
+    database.run(server.put_row(crate::meta::keys::identity::user(main, "mia"), &records::Empty)).unwrap();
+    assert_eq!(found(), "");
+
+    database
+        .run(server.put_row(crate::meta::keys::part(&server.new_upload_id(), 1), &records::Empty))
+        .unwrap();
+    let mut findings = crate::store::RowFindings::default();
+    database.run(server.maintenance().check_empty_tables(&mut findings)).unwrap();
+    assert_eq!(findings.count, 1, "a part without any upload");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_hold_keeps_parts_until_it_is_ended() {
     let (database, parts) = (TestDatabase::create("hold"), Arc::<ObservedStore>::default());
     database.run(async {
