@@ -109,6 +109,14 @@ impl<'a> Volumes<'a> {
         self.service()?.run(move |membership| membership.drain(volume, force))?.answer().await?
     }
 
+    /// Returns a reason, with the sizes, if the data of a volume would not fit on the others. It is an estimate, which
+    /// [`Self::drain`] does not enforce.
+    #[doc(hidden)]
+    pub async fn drain_shortage(self, volume: VolumeId) -> Result<Option<String>, MembershipError> {
+        self.check_now().await?;
+        self.service()?.run(move |membership| membership.drain_shortage(volume))?.answer().await?
+    }
+
     /// Lets a drained volume take copies again.
     ///
     /// # Errors

@@ -60,7 +60,12 @@ impl Membership {
         Ok(())
     }
 
-    /// Removes a volume for good. Without `force`, the caller has checked that the volume is empty.
+    /// Removes a volume for good. Without `force`, the caller has checked that the volume is empty, and there are three steps. If
+    /// the process stops before the last one, the volume is still draining, and the same call continues.
+    ///
+    /// 1. The volume loses its vote on metadata, so no start needs its replica.
+    /// 2. Its secrets and its replica are deleted.
+    /// 3. The rosters record the removal.
     pub(crate) fn remove(&self, volume: VolumeId, force: bool) -> Result<(), MembershipError> {
         let mut last_revision = self.last_revision.lock();
         let members = self.parts.members();
@@ -75,13 +80,17 @@ impl Membership {
         if !force && !is_draining {
             return Err(MembershipError::Active(volume));
         }
-        let roster = self.with_state(&members, volume, VolumeState::Removed)?;
-        self.check_enough_left(&roster)?;
+        self.check_enough_left(&self.with_state(&members, volume, VolumeState::Removed)?)?;
         self.check_metadata_elsewhere(&members, volume)?;
-        let slots = self.slots_without(&members, volume, None);
-        self.commit_without_volume(&mut last_revision, (slots, roster), volume)?;
+        let votes = members.roster().voters().any(|voter| voter.volume == volume);
+        if !force && votes && !self.remove_voter(&mut last_revision, &members, volume)? {
+            return Err(MembershipError::Metadata(volume));
+        }
         // A volume that is given up by force keeps everything, because its data may have to be salvaged.
         let deleted = if force { Ok(()) } else { self.delete_secrets(slot) };
+        let roster = self.with_state(&self.parts.members(), volume, VolumeState::Removed)?;
+        let slots = self.slots_without(&members, volume, None);
+        self.commit_without_volume(&mut last_revision, (slots, roster), volume)?;
         self.detach_removed(slot);
         tracing::info!(%volume, "the volume was removed");
         deleted.map_err(|error| {
@@ -242,7 +251,7 @@ impl Membership {
     }
 
     /// Returns the roster with a new state of one volume.
-    fn with_state(
+    pub(super) fn with_state(
         &self,
         members: &VolumeMap,
         volume: VolumeId,

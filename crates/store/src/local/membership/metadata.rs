@@ -123,7 +123,7 @@ impl Membership {
     }
 
     /// Removes a voter if the other voters have every commit.
-    fn remove_voter(
+    pub(super) fn remove_voter(
         &self,
         last_revision: &mut u64,
         members: &VolumeMap,

@@ -23,6 +23,7 @@ mod checks;
 mod error;
 mod labels;
 mod metadata;
+mod room;
 pub(crate) mod secrets;
 mod status;
 mod watch;

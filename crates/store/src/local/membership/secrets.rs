@@ -39,7 +39,7 @@ impl Membership {
         })
     }
 
-    /// Deletes the secrets and the metadata of a removed volume, if a voter has a copy of each secret.
+    /// Deletes the secrets and the metadata of a volume that does not vote, if a voter has a copy of each secret.
     pub(super) fn delete_secrets(&self, removed: &VolumeSlot) -> Result<(), Error> {
         let members = self.parts.members();
         let voters = members.roster().voters().filter_map(|voter| members.slot(voter.volume));
@@ -77,7 +77,7 @@ fn delete_from(disk: &dyn Disk, volume: &Volume) -> io::Result<()> {
 }
 
 /// Runs `work` in the threads of a volume, if its disk is mounted.
-fn on_volume<T: Send + 'static>(
+pub(super) fn on_volume<T: Send + 'static>(
     slot: &VolumeSlot,
     action: &str,
     work: impl FnOnce(&Volume) -> io::Result<T> + Send + 'static,

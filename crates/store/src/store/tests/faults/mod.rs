@@ -2,6 +2,7 @@
 
 mod bit_flip;
 mod disk;
+mod drain;
 mod fsync_error;
 mod full;
 mod hang;

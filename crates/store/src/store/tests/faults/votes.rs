@@ -74,6 +74,19 @@ async fn the_way_from_three_to_five_voters_has_a_safe_order() {
 }
 
 #[tokio::test]
+async fn a_voter_loses_its_vote_before_its_removal_deletes_its_replica() {
+    let ward = Ward::new(3, 1).await;
+    ward.tend(3).await;
+    ward.drain(2).await;
+    let removed = &ward.fixture.volumes[2];
+    ward.fixture.store.volumes().remove(removed.id(), false).await.unwrap();
+    assert_eq!(ward.votes(), (2, vec![0, 1]));
+    assert!(!removed.root().join(crate::store::METADATA).exists());
+    ward.put("a", &body_of("a")).await;
+    ward.get("a").await;
+}
+
+#[tokio::test]
 async fn removing_voters_changes_roster_and_commits_in_a_safe_order() {
     let ward = Ward::new(3, 1).await;
     ward.tend(3).await;
