@@ -32,6 +32,7 @@ use crate::meta::records::UploadOutcome;
 use crate::meta::records::Usage;
 use crate::meta::transfer;
 use crate::meta::transfer::Difference;
+use crate::recovery::Recovery as _;
 use crate::recovery::RecoveryError;
 use crate::recovery::copier::compare;
 use crate::recovery::copier::snapshot::Snapshot;
@@ -399,6 +400,7 @@ impl<P: Throttle> SiteBatch<'_, P> {
     /// Moves the horizon of the standby's trash past an entry that it cannot get, so that no restore there counts on that entry.
     async fn report_gap(&self, entry: &TrashKey) -> Result<(), RecoveryError> {
         tracing::warn!(key = entry.key, entry = %entry.id, "an entry of the trash is damaged, so the history of the standby begins after it");
+        self.store.sites().note_gap(entry).await?;
         let horizon = Row::of(trash::horizon(entry.bucket), &TrashSince(entry.id.at));
         self.expect_done(SiteRequest::Rows(vec![Difference::Write(horizon)])).await
     }

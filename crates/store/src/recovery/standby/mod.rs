@@ -16,6 +16,7 @@
 
 mod batch;
 mod compare;
+mod gaps;
 mod key_ring;
 mod key_wrap;
 pub mod message;
@@ -61,6 +62,8 @@ pub struct SiteStatus {
     pub lag: Option<Duration>,
     /// `true` if this standby cannot read the objects that its primary has archived.
     pub lacks_archive: bool,
+    /// One sentence for each bucket whose history the standby has only in part.
+    pub gaps: Vec<String>,
 }
 
 /// Result of a request to promote a site.
@@ -97,7 +100,14 @@ impl Sites<'_> {
         };
         let lacks_archive = self.store.site.primary_has_archive.load(Ordering::Relaxed)
             && !self.store.archive_queue().is_configured();
-        Ok(Some(SiteStatus { state, is_complete: progress.is_complete && !is_refused, lag, lacks_archive }))
+        let gaps = if lag.is_some() { self.describe_gaps().await? } else { Vec::new() };
+        Ok(Some(SiteStatus {
+            state,
+            is_complete: progress.is_complete && !is_refused,
+            lag,
+            lacks_archive,
+            gaps,
+        }))
     }
 
     /// Makes the server at a URL the standby of this site. With `force`, it may have data that is not known to be older.

@@ -258,6 +258,7 @@ impl SiteSession {
             self.has_own_token = true;
         }
         self.heartbeat = Some(timer::now());
+        store.sites().forget_closed_gaps().await?;
         self.plan_comparison(store).await?;
         Ok(true)
     }

@@ -16,6 +16,8 @@ use crate::store::fixture::name;
 use super::STANDBY_QUEUE;
 use crate::recovery::Recovery as _;
 use crate::store::role::rows_of;
+use crate::store::trash::tests::DAY;
+use crate::store::trash::tests::with_trash;
 
 async fn take_role(store: &Store, role: SiteRole, standby: Option<&str>) {
     let state = SiteState { role, term: 1, primary: 7, standby: standby.map(str::to_owned), master_key: 0 };
@@ -61,4 +63,27 @@ fn the_master_key_travels_encrypted_with_the_root_secret() {
     assert!(!wrapped.windows(key.len()).any(|part| part == key));
     assert_eq!(*super::key_wrap::open(&wrapped, &secret("root secret")).unwrap(), key);
     assert!(super::key_wrap::open(&wrapped, &secret("another secret")).is_err());
+}
+
+#[tokio::test]
+async fn the_status_names_the_newest_entry_that_the_standby_lacks_until_it_is_gone() {
+    let (fixture, bucket) = with_trash(DAY).await;
+    for key in ["earlier", "later"] {
+        fixture.put(&bucket, key, b"content").await;
+        fixture.delete(&bucket, key).await;
+    }
+    take_role(&fixture.store, SiteRole::Primary, Some("http://127.0.0.1:1")).await;
+    let sites = fixture.store.sites();
+    for entry in fixture.store.trash().list(bucket.record.id, "", None, 10).await.unwrap().iter().rev() {
+        sites.note_gap(&entry.name).await.unwrap();
+    }
+    sites.forget_closed_gaps().await.unwrap();
+    let gaps = sites.site_status().await.unwrap().unwrap().gaps;
+    assert!(
+        gaps.len() == 1 && gaps[0].contains("restore bucket") && gaps[0].contains("\"later\""),
+        "{gaps:?}"
+    );
+    fixture.store.empty_trash().await.unwrap();
+    sites.forget_closed_gaps().await.unwrap();
+    assert!(sites.site_status().await.unwrap().unwrap().gaps.is_empty());
 }

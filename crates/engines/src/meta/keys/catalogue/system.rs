@@ -103,6 +103,7 @@ system_rows! {
     SiteHistory         "site/history"             SiteHistory       Deployment   Nothing Copied  Local   Local   Stays  No    [];
     SiteRequest         "site/request"             Empty             Deployment   Nothing Copied  Local   Local   Stays  No    [];
     SiteDeclined        "site/declined"            DeclinedHandover  Deployment   Nothing Local   Local   Local   Stays  No    [];
+    SiteGap             "site/gap/"                Cursor            Deployment   Nothing Copied  Local   Copied  Stays  No    [];
     Fence               "fence/"                   FencingToken      Deployment   Nothing Copied  Local   Local   Stays  No    [];
 
     // Jobs and totals.

@@ -122,7 +122,7 @@ fn site_problem(site: &SiteStatus) -> Option<String> {
         (_, Some(lag)) if lag > LAG_MAX => {
             return Some(format!("the standby is {} seconds behind its primary", lag.as_secs()));
         }
-        _ => return None,
+        _ => return (!site.gaps.is_empty()).then(|| site.gaps.join("; ")),
     };
     Some(problem.to_owned())
 }
