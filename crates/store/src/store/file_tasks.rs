@@ -76,7 +76,7 @@ impl TaskSender {
         }
     }
 
-    pub(super) fn cause(&self, operation: Operation) -> ChangeOrigin {
+    pub(crate) fn cause(&self, operation: Operation) -> ChangeOrigin {
         let (identity, address) = (self.identity.clone(), self.address);
         ChangeOrigin::Request {
             operation,

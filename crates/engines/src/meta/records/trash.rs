@@ -103,9 +103,19 @@ pub struct RestoreTask {
     pub failures: Vec<String>,
     /// Reason why the restore was given up.
     pub error: Option<String>,
+    /// Keys that were not restored, or only in part, because a client had changed them since the start.
+    pub kept: u64,
+    /// Restored versions that a lifecycle rule can delete again within a day.
+    pub expiring: u64,
 }
 
-impl Record for RestoreTask {}
+impl Record for RestoreTask {
+    const FORMAT: u8 = 2;
+
+    fn added_since(format: u8) -> usize {
+        2 * usize::from(format < 2)
+    }
+}
 
 /// The place from which a restore takes objects.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -54,6 +54,7 @@ use crate::recovery::copier::rewrite::BlobSource;
 use crate::recovery::copier::versions::VersionCopier;
 use crate::recovery::copier::versions::WantedRows;
 use crate::recovery::refuse;
+use crate::recovery::restore::expiry::ExpiryRules;
 use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
 use crate::store::Bucket;
@@ -263,7 +264,10 @@ impl Backups<'_> {
         counters.count(new.id, UsageDelta::default());
         counters.set_quota(new.id, quota);
         self.store.try_commit(counters).await?;
+        let rules = ExpiryRules::of(self.store, &new);
         let bytes = self.write_versions(&mut rows, hidden(new), &versions, throttle).await?;
+        let expiring = rules.due_among(self.store, task.bucket_id, &versions).await?;
+        task.expiring += expiring;
         let count = versions.len() as u64;
         crate::recovery::restore::add_counts(
             &mut task.counts,

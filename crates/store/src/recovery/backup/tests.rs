@@ -27,6 +27,7 @@ use crate::meta::records::BackupSummary;
 use crate::meta::records::Cursor;
 use crate::recovery::Recovery as _;
 use crate::recovery::RecoveryError;
+use crate::recovery::restore::tests::with_overdue_rule;
 use crate::s3::name::BucketName;
 use crate::store::KeyRingCodec;
 use crate::store::NewObject;
@@ -379,4 +380,26 @@ impl KeyRingCodec for Unsealed {
     fn seal(&self, ring: &KeyRing) -> Vec<u8> {
         ring.expose().to_vec()
     }
+}
+
+#[tokio::test]
+async fn the_restore_of_a_bucket_counts_what_its_lifecycle_rules_can_delete_again() {
+    let (fixture, folder) = (with_keys(Fixture::new(1, 1)), tempfile::tempdir().unwrap());
+    let bucket = with_overdue_rule(&fixture, &*fixture.bucket("bucket").await).await;
+    for key in ["new/a", "old/a"] {
+        fixture.put(&bucket, key, b"content").await;
+    }
+    let (backups, name) = (fixture.store.backups(), BucketName::new("bucket").unwrap());
+    let target =
+        BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() };
+    let plan = backups.request(&target, BackupOptions::default()).await.unwrap();
+    backups.run(&plan, &Unthrottled).await.unwrap();
+    for key in ["new/a", "old/a"] {
+        fixture.delete(&bucket, key).await;
+    }
+    fixture.store.buckets().delete(&name).await.unwrap();
+    let (id, _) = backups.start_restore((&target, None), &name, None).await.unwrap();
+    fixture.store.finish_restores().await.unwrap();
+    let task = fixture.store.restores().get(&id).await.unwrap().unwrap();
+    assert_eq!((task.counts.restored, task.expiring), (2, 1));
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use futures_util::StreamExt as _;
 use futures_util::stream;
 
+use super::expiry::ExpiryRules;
 use super::plan;
 use super::plan::LaterChanges;
 use super::refuse;
@@ -46,8 +47,9 @@ pub struct RestoreScope {
     pub target: Arc<Bucket>,
     pub prefix: String,
     pub to: Timestamp,
-    /// Start of the restore, after which the writes of clients stay. A preview has none.
+    /// Start of the restore, after which the changes of clients stay. A preview has none.
     pub started: Option<Timestamp>,
+    pub(super) rules: ExpiryRules,
 }
 
 /// The result of one page of keys.
@@ -59,8 +61,21 @@ pub struct RestorePage {
     pub failures: Vec<String>,
     /// The keys whose earlier ACL gives others access that they do not have now. Only a preview finds them.
     pub widened: Vec<String>,
+    /// Keys that are not restored, or only in part, because a client has changed them since the start.
+    pub(super) kept: u64,
+    /// Restored versions that a lifecycle rule can delete again within a day.
+    pub expiring: u64,
     /// Key after which the next page begins.
     pub next: Option<String>,
+}
+
+/// The work for one key.
+#[derive(Default)]
+struct KeyRestore {
+    actions: Vec<RestoreAction>,
+    /// `true` if something does not return, because it would undo the change of a client.
+    is_kept: bool,
+    expiring: u64,
 }
 
 /// Keys in order, with `true` for those that may have changed since the time of the restore.
@@ -102,7 +117,9 @@ impl Restores<'_> {
         let mut results = stream::iter(changed).map(restore).buffered(PARALLEL);
         while let Some((key, actions)) = results.next().await {
             match actions {
-                Ok(actions) => {
+                Ok(KeyRestore { actions, is_kept, expiring }) => {
+                    page.kept += u64::from(is_kept);
+                    page.expiring += expiring;
                     if !applies && self.widens_access(scope, &key, &actions).await? {
                         page.widened.push(key.clone());
                     }
@@ -150,7 +167,7 @@ impl Restores<'_> {
             RestoreAction::PutBack(past) => plan::stays_hidden(&past.record, &now),
             RestoreAction::Copy(_) | RestoreAction::RemoveMarker(_) => false,
         };
-        if self.actions(scope, key).await?.iter().all(shows_nothing) {
+        if self.plan_key(scope, key).await?.actions.iter().all(shows_nothing) {
             return Ok(None);
         }
         let later = Some(trash::entries_until(scope.source, key, scope.to));
@@ -214,11 +231,14 @@ impl Restores<'_> {
         scope: &RestoreScope,
         key: &str,
         applies: bool,
-    ) -> Result<Vec<RestoreAction>, RecoveryError> {
+    ) -> Result<KeyRestore, RecoveryError> {
         let name = ObjectKey::new(key).or_else(|error| refuse(error.to_string()))?;
-        let mut done = Vec::new();
+        let mut done = KeyRestore::default();
         'attempts: for _ in 0..ATTEMPTS_MAX {
-            let actions = self.actions(scope, key).await?;
+            let KeyRestore { actions, is_kept, expiring } = self.plan_key(scope, key).await?;
+            // An earlier attempt can have restored some of the versions.
+            done.expiring = if done.actions.is_empty() { expiring } else { expiring.max(done.expiring) };
+            done.is_kept = is_kept;
             actions
                 .iter()
                 .try_for_each(|action| action.check_archived(scope.target.record.id))
@@ -227,14 +247,14 @@ impl Restores<'_> {
                 if applies && !self.store.trash().undo(&scope.target, &name, &action, scope.started).await? {
                     continue 'attempts;
                 }
-                done.push(action);
+                done.actions.push(action);
             }
             return Ok(done);
         }
         refuse("clients change it all the time")
     }
 
-    async fn actions(self, scope: &RestoreScope, key: &str) -> Result<Vec<RestoreAction>, Error> {
+    async fn plan_key(self, scope: &RestoreScope, key: &str) -> Result<KeyRestore, Error> {
         // A version that moves to the trash between the two reads is found twice. In the other order, it would be missed.
         let live = self.store.objects().all_versions(scope.source, key).await?;
         let (mut changes, mut after) =
@@ -252,12 +272,24 @@ impl Restores<'_> {
         let (versioning, trash) = (target.versioning()?, self.store.trash());
         let latest = now.iter().max_by_key(|version| version.record.head.version.position());
         let mut actions = plan::actions(&past, &now, versioning);
-        actions.retain(|action| !trash.undoes_later_write(action, latest, versioning, scope.started));
-        Ok(actions)
+        if actions.is_empty() {
+            return Ok(KeyRestore::default());
+        }
+        let later = trash.client_changes((target.id, key), latest, scope.started).await?;
+        let mut is_kept = false;
+        actions.retain(|action| {
+            let undoes = later.are_undone_by(action, latest, versioning);
+            // A key that had no object at that time lacks nothing.
+            is_kept |= undoes && !matches!(action, RestoreAction::Delete);
+            !undoes
+        });
+        let expiring = scope.rules.due_after(key, &now, &actions);
+        Ok(KeyRestore { actions, is_kept, expiring })
     }
 
     /// Brings back the version or the metadata in one entry of the trash. With versioning, it takes its old place among the versions.
-    pub async fn restore_entry(self, bucket: &Bucket, name: &TrashKey) -> Result<(), RecoveryError> {
+    /// Returns whether a lifecycle rule can delete it again within a day.
+    pub async fn restore_entry(self, bucket: &Bucket, name: &TrashKey) -> Result<bool, RecoveryError> {
         let key = ObjectKey::new(name.key.as_str()).or_else(|error| refuse(error.to_string()))?;
         for _ in 0..ATTEMPTS_MAX {
             let entry =
@@ -275,7 +307,7 @@ impl Restores<'_> {
                             "the version that had this metadata is not in the bucket; restore it first",
                         );
                     };
-                    let Some(updated) = plan::update(same, &past.record) else { return Ok(()) };
+                    let Some(updated) = plan::update(same, &past.record) else { return Ok(false) };
                     RestoreAction::Update(updated)
                 }
                 Versioning::Never => RestoreAction::PutBack(past),
@@ -287,7 +319,9 @@ impl Restores<'_> {
             };
             self.end_shares_of_successor(name).await?;
             if self.store.trash().undo(bucket, &key, &action, None).await? {
-                return Ok(());
+                return Ok(
+                    ExpiryRules::of(self.store, &bucket.record).due_after(&name.key, &now, &[action]) > 0
+                );
             }
         }
         refuse("clients keep changing the key")

@@ -1,15 +1,16 @@
 //! Restores: bring a bucket back to an earlier state, from its versions and its trash, or from a backup.
 //!
 //! `request` finds the buckets and checks a restore, `plan` decides what one key needs, and `keys` does that. This file has
-//! the rows of the restores, which the job `restore` continues step by step.
+//! the rows of the restores, which the job `restore` continues step by step. `expiry` counts what lifecycle rules can delete again.
 //!
 //! Invariants:
 //! - A restore destroys nothing. It adds versions and delete markers, or moves what it replaces to the trash. So a restore to
 //!   the time at which it started undoes it.
-//! - It never weakens a lock.
+//! - It never weakens a lock, and never undoes a change that a client has made since its start.
 //! - A key that is right already gets no commit. So every step can be repeated.
 
 mod direct;
+pub(in crate::recovery) mod expiry;
 pub mod keys;
 pub mod plan;
 pub mod request;
@@ -28,6 +29,7 @@ use crate::meta::records::RestoreTask;
 use crate::recovery::Recovery as _;
 use crate::recovery::RecoveryError;
 use crate::recovery::refuse;
+use crate::recovery::restore::expiry::ExpiryRules;
 use crate::recovery::restore::keys::RestoreScope;
 use crate::s3::versioning::Versioning;
 use crate::store::Error;
@@ -93,6 +95,8 @@ impl Restores<'_> {
             counts,
             failures: Vec::new(),
             error: None,
+            kept: 0,
+            expiring: 0,
         };
         let mut transaction = Transaction::new();
         let ended = self.list().await?.into_iter().rev().filter(|(_, task)| task.ended.is_some());
@@ -173,6 +177,7 @@ impl Restores<'_> {
         }
         let scope = RestoreScope {
             source: *source,
+            rules: ExpiryRules::of(self.store, &target.record),
             target,
             prefix: prefix.clone(),
             to: *to,
@@ -182,6 +187,8 @@ impl Restores<'_> {
         let page = self.page(&scope, task.after.as_deref(), true).await?;
         self.end_shares_since_start(&scope, task.started).await?;
         add_counts(&mut task.counts, page.counts);
+        task.kept += page.kept;
+        task.expiring += page.expiring;
         task.failures.extend(page.failures);
         task.after = page.next;
         Ok(task.after.is_some())
@@ -198,4 +205,4 @@ pub const fn add_counts(sum: &mut RestoreCounts, more: RestoreCounts) {
 }
 
 #[cfg(test)]
-mod tests;
+pub(in crate::recovery) mod tests;

@@ -28,6 +28,7 @@ use crate::meta::records::RestoreTask;
 use crate::meta::records::TrashedBucket;
 use crate::recovery::RecoveryError;
 use crate::recovery::restore::Restores;
+use crate::recovery::restore::expiry::ExpiryRules;
 use crate::recovery::restore::keys::RestoreScope;
 use crate::s3::date;
 use crate::s3::name::BucketName;
@@ -37,7 +38,7 @@ use crate::store::Error;
 use crate::sys::timer;
 
 /// Settings that a restore does not change in a bucket that exists: they cannot be taken back, or no client has made them.
-const NEVER_REPLACED: [&str; 8] = [
+const NEVER_REPLACED: [&str; 9] = [
     records::BucketFiles::SUB_RESOURCE,
     BucketVersioning::SUB_RESOURCE,
     BucketObjectLock::SUB_RESOURCE,
@@ -46,6 +47,7 @@ const NEVER_REPLACED: [&str; 8] = [
     BucketListeners::SUB_RESOURCE,
     BucketIsLocal::SUB_RESOURCE,
     BucketImportSource::SUB_RESOURCE,
+    records::BucketImportedSettings::SUB_RESOURCE,
 ];
 
 /// Settings that a bucket with another name gets. The others name the bucket, give rights, or would delete or send objects.
@@ -140,8 +142,10 @@ impl Restores<'_> {
         if rules.documents.contains_key(BucketLifecycle::SUB_RESOURCE) {
             notes.push("restored objects keep their dates, so the lifecycle rules of the bucket may delete them again".to_owned());
         }
+        let rules = ExpiryRules::of(self.store, rules);
         let target = Arc::new(Bucket { revision: 0, record: target });
-        let scope = RestoreScope { source: past.id, target, prefix: prefix.clone(), to: *to, started: None };
+        let scope =
+            RestoreScope { source: past.id, target, prefix: prefix.clone(), to: *to, started: None, rules };
         Ok(CheckedRestore { scope, creates, notes, past })
     }
 

@@ -10,21 +10,27 @@ use proptest::prelude::*;
 use super::request::TimeRestore;
 use crate::base::Timestamp;
 use crate::base::VersionId;
+use crate::meta::records::BucketLifecycle;
 use crate::meta::records::BucketPublicAccess;
 use crate::meta::records::BucketVersioning;
+use crate::meta::records::RestoreTask;
 use crate::recovery::Recovery as _;
 use crate::s3::acl::Grant;
 use crate::s3::acl::Grantee;
 use crate::s3::acl::GranteeGroup;
 use crate::s3::acl::Permission;
+use crate::s3::lifecycle;
 use crate::s3::name::BucketName;
 use crate::s3::object_lock::Retention;
 use crate::s3::object_lock::RetentionMode;
+use crate::s3::operation::Operation;
 use crate::s3::public_access::PublicAccessBlock;
 use crate::s3::versioning::Versioning;
 use crate::store::Bucket;
 use crate::store::ChangeOrigin;
 use crate::store::NewObject;
+use crate::store::RenameInput;
+use crate::store::file_tasks::TaskSender;
 use crate::store::fixture::Fixture;
 use crate::store::fixture::always;
 use crate::store::fixture::body;
@@ -274,4 +280,114 @@ async fn a_restore_names_the_grants_that_it_brings_back_and_leaves_out_blocked_o
     restore(&fixture, to).await;
     let acl = async |key| fixture.object(&bucket, key).await.unwrap().record.body.acl.unwrap();
     assert_eq!((acl("public").await, acl("shared").await), (Vec::new(), vec![guest]));
+}
+
+async fn last_restore(fixture: &Fixture) -> RestoreTask {
+    fixture.store.restores().list().await.unwrap().pop().unwrap().1
+}
+
+#[tokio::test]
+async fn deletions_renames_and_tags_of_clients_during_a_restore_stay() {
+    for versioning in [None, Some(Versioning::Enabled), Some(Versioning::Suspended)] {
+        let (fixture, mut bucket) = with_trash(DAY).await;
+        if let Some(versioning) = versioning {
+            bucket = set(&fixture, &bucket, versioning).await;
+        }
+        for key in ["deleted", "withdrawn", "renamed", "tagged"] {
+            fixture.put(&bucket, key, b"good").await;
+        }
+        let to = moment(&fixture).await;
+        fixture.store.start_restore(BucketName::new("bucket").unwrap(), to).await.unwrap();
+        let (objects, client) = (fixture.store.objects(), |operation| TaskSender::root().cause(operation));
+        let deletion = client(Operation::DeleteObject);
+        objects.delete_object(&bucket, &name("deleted"), ("owner", &deletion), always).await.unwrap();
+        let id = fixture.object(&bucket, "withdrawn").await.unwrap().record.head.version;
+        objects
+            .delete_object_version(&bucket, &name("withdrawn"), id, &deletion, |_| Ok::<_, Infallible>(()))
+            .await
+            .unwrap();
+        let (from, to, cause) = (&name("renamed"), &name("new"), &client(Operation::RenameObject));
+        let source = &fixture.object(&bucket, "renamed").await.unwrap();
+        let rename =
+            RenameInput { bucket: &bucket, from, source, to, retention: None, owner: "owner", cause };
+        objects.rename_object(rename, always).await.unwrap();
+        let mut tagged = fixture.object(&bucket, "tagged").await.unwrap();
+        tagged.record.body.tags.push(("state".to_owned(), "approved".to_owned()));
+        let tagging = client(Operation::PutObjectTagging);
+        assert!(objects.update_object(&bucket, &name("tagged"), &tagged, &tagging).await.unwrap());
+
+        fixture.store.finish_restores().await.unwrap();
+        for (key, exists) in [("deleted", false), ("withdrawn", false), ("renamed", false), ("new", true)] {
+            assert_eq!(fixture.get(&bucket, key).await.is_some(), exists, "{key}, {versioning:?}");
+        }
+        assert_eq!(
+            fixture.object(&bucket, "tagged").await.unwrap().record.body.tags,
+            tagged.record.body.tags
+        );
+        assert_eq!(last_restore(&fixture).await.kept, 4, "{versioning:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_restore_does_not_take_its_own_steps_for_changes_of_clients() {
+    let (fixture, bucket) = with_trash(DAY).await;
+    let bucket = set(&fixture, &bucket, Versioning::Enabled).await;
+    fixture.put(&bucket, "key", b"good").await;
+    let (good, to) = (fixture.object(&bucket, "key").await.unwrap().record, moment(&fixture).await);
+    fixture.put(&bucket, "key", b"bad").await;
+    delete_version(&fixture, &bucket, "key", good.head.version).await;
+    restore(&fixture, to).await;
+    assert_eq!(fixture.get(&bucket, "key").await.unwrap(), b"good");
+    assert_eq!(
+        fixture.object(&bucket, "key").await.unwrap().record.body.user_metadata,
+        good.body.user_metadata
+    );
+    assert_eq!(last_restore(&fixture).await.kept, 0);
+}
+
+/// Gives a bucket a rule that has been due for years for the keys below `old/`.
+pub(in crate::recovery) async fn with_overdue_rule(fixture: &Fixture, bucket: &Bucket) -> Arc<Bucket> {
+    let text = "<LifecycleConfiguration><Rule><ID>r</ID><Filter><Prefix>old/</Prefix></Filter><Status>Enabled</Status>\
+                <Expiration><Date>2020-01-01T00:00:00Z</Date></Expiration></Rule></LifecycleConfiguration>";
+    let rules = BucketLifecycle(lifecycle::read(text.as_bytes(), String::new).unwrap());
+    fixture.configure(bucket, |row| row.configure(&rules)).await
+}
+
+#[tokio::test]
+async fn the_plan_and_the_result_count_what_a_lifecycle_rule_can_delete_again() {
+    for versioning in [None, Some(Versioning::Enabled)] {
+        let (fixture, mut bucket) = with_trash(DAY).await;
+        if let Some(versioning) = versioning {
+            bucket = set(&fixture, &bucket, versioning).await;
+        }
+        let (bucket, keys) = (with_overdue_rule(&fixture, &bucket).await, ["new/a", "old/a", "old/b"]);
+        for key in keys {
+            fixture.put(&bucket, key, b"content").await;
+        }
+        let to = moment(&fixture).await;
+        for key in keys {
+            fixture.delete(&bucket, key).await;
+        }
+        let restores = fixture.store.restores();
+        for (into, expiring) in [(None, 2), (Some(BucketName::new("other").unwrap()), 0)] {
+            let (bucket, prefix) = (BucketName::new("bucket").unwrap(), String::new());
+            let checked =
+                restores.check(&TimeRestore { bucket, prefix, to, into, settings: false }).await.unwrap();
+            assert_eq!(restores.page(&checked.scope, None, false).await.unwrap().expiring, expiring);
+        }
+        restore(&fixture, to).await;
+        assert_eq!(last_restore(&fixture).await.expiring, 2);
+    }
+}
+
+#[tokio::test]
+async fn the_restore_of_an_entry_says_whether_a_lifecycle_rule_can_delete_it_again() {
+    let (fixture, bucket) = with_trash(DAY).await;
+    let bucket = with_overdue_rule(&fixture, &bucket).await;
+    for (key, is_expiring) in [("new/a", false), ("old/a", true)] {
+        fixture.put(&bucket, key, b"content").await;
+        fixture.delete(&bucket, key).await;
+        let entry = fixture.store.trash().last_removed(bucket.record.id, key).await.unwrap().unwrap();
+        assert_eq!(fixture.store.restores().restore_entry(&bucket, &entry.name).await.unwrap(), is_expiring);
+    }
 }

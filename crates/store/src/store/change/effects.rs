@@ -39,6 +39,7 @@ use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::receipts::Receipt;
 use crate::store::sharing::GrantHeir;
 use crate::store::trash::Trash;
+use crate::store::trash::entries::BY_SERVER;
 use crate::store::trash::key_history::is_temporary;
 use crate::store::trash::saves::may_be_backup;
 
@@ -328,9 +329,14 @@ impl<'a> KeyChange<'a> {
         Ok(())
     }
 
+    /// Returns the trash for a change that this store is the first to make.
+    const fn own_trash(&self) -> Trash<'a> {
+        self.store.trash().by_server(self.attempt.is_by_server)
+    }
+
     /// Returns the trash that keeps a version or its earlier metadata, and the time for which it does so in any case.
     fn trash_for(&self, version: &records::Object) -> (Trash<'a>, Option<Duration>) {
-        let Cause::Copy(rules) = self.cause else { return (self.store.trash(), None) };
+        let Cause::Copy(rules) = self.cause else { return (self.own_trash(), None) };
         let flags = [
             (rules.is_from_primary, TrashFlags::PROVISIONAL),
             (rules.keep_at_least.is_some(), TrashFlags::COMPARED),
@@ -419,7 +425,7 @@ impl<'a> KeyChange<'a> {
 
     /// Adds the entry that shows when, and by whom, a version with an earlier date was added.
     fn note_past(&mut self, provenance: Provenance<'_>, id: VersionId) -> Result<(), Error> {
-        let (trash, key) = (self.store.trash(), self.key);
+        let (trash, key) = (self.own_trash(), self.key);
         let actor = if provenance == Provenance::Dated { None } else { self.author() };
         match provenance {
             Provenance::Dated => Ok(()),
@@ -436,6 +442,7 @@ impl<'a> KeyChange<'a> {
         self.note_past(provenance, id)?;
         // A restored version comes with the record of its entry.
         AuthorRole::Actor.write(&mut version.object, None);
+        version.object.body.user_metadata.retain(|(name, _)| name != BY_SERVER);
         let compresses = !version.inline.is_empty() && store.compresses(key.bucket())?;
         version.write_content(self.rows(), || key.owner(id), compresses);
         store.outbox().schedule_move(self.rows(), key, &version.object);

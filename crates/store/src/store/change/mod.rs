@@ -81,6 +81,8 @@ struct ChangeAttempt {
     is_client_write: bool,
     /// `true` if it renames a temporary file to its real name. A refusal would leave that name without a file.
     leaves_temporary_name: bool,
+    /// `true` if a rule of the bucket or a restore to a time makes the change. Its entries in the trash say so.
+    is_by_server: bool,
     /// Versions for the audit log.
     deleted: Vec<AuditedRemoval>,
 }
@@ -115,6 +117,11 @@ impl KeyChange<'_> {
         self.attempt.follows_conflict
     }
 
+    /// Marks the change as a step of a restore to a time, which that restore must not take for the change of a client.
+    pub(in crate::store) const fn attribute_to_server(&mut self) {
+        self.attempt.is_by_server = true;
+    }
+
     /// Returns the change of another key of the bucket in the same commit.
     pub(super) const fn of_key<'b>(&'b mut self, key: &'b VersionedKey<'b>) -> KeyChange<'b> {
         KeyChange { store: self.store, key, cause: self.cause, attempt: self.attempt, blobs: self.blobs }
@@ -130,7 +137,8 @@ impl ChangeAttempt {
             _ => Expect::Versioning(key.bucket, key.versioning),
         });
         transaction.is_from_primary = matches!(cause, Cause::Copy(rules) if rules.is_from_primary);
-        Self { transaction, follows_conflict, ..Self::default() }
+        let is_by_server = matches!(cause, Cause::Request(ChangeOrigin::Server));
+        Self { transaction, follows_conflict, is_by_server, ..Self::default() }
     }
 
     fn take_transaction(&mut self, key: &VersionedKey<'_>) -> Transaction {

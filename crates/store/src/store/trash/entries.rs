@@ -29,6 +29,9 @@ use crate::store::trash::Trash;
 /// Name of the user metadata in which the entry of an arrival has the earlier key.
 const RENAMED_FROM: &str = "from";
 
+/// Name of the user metadata that marks the entry of a change which no client has asked for.
+pub(in crate::store) const BY_SERVER: &str = ":server";
+
 /// An entry of the trash.
 #[derive(Debug, Clone)]
 pub struct TrashEntry {
@@ -184,10 +187,15 @@ impl Trash<'_> {
             id.flags |= TrashFlags::CHARGED;
         }
         let name = TrashKey { bucket: bucket.id, key: versioned_key.key.as_str().to_owned(), id };
+        let marked = self.is_by_server.then(|| {
+            let mut marked = object.clone();
+            marked.body.user_metadata.push((BY_SERVER.to_owned(), String::new()));
+            marked
+        });
         write_rows(
             transaction,
             &name,
-            object,
+            marked.as_ref().unwrap_or(object),
             &TrashExpiry { bucket: bucket.name.clone(), expires: id.at.plus(keep) },
         )
     }
@@ -269,6 +277,11 @@ impl TrashEntry {
     /// Returns whether the entry records that a restore has brought an object back.
     pub(super) fn is_restore(&self) -> bool {
         self.name.id.kind == TrashKind::Added && self.renamed_from().is_none()
+    }
+
+    /// Returns whether a lifecycle rule or a restore to a time has made the change.
+    pub(super) fn is_by_server(&self) -> bool {
+        self.version.record.body.user_metadata.iter().any(|(name, _)| name == BY_SERVER)
     }
 
     /// Returns the size for which the entry counts.

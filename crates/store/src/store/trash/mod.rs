@@ -2,7 +2,7 @@
 //!
 //! The trash of a bucket is an undo log. `entries` writes it in the commits of the changes, `buckets` keeps the rows of
 //! deleted buckets and replaced settings, `expiry` deletes old entries, and `emptying` those that an operator selects.
-//! `recovery::restore` reads the log.
+//! `same_content` finds what an erasure has left under other keys. `recovery::restore` reads the log.
 //!
 //! In a home or team folder, the log is also the history of the files: `pages` reads it, `key_history` finds them in it, `history` shows them to
 //! people, `saves` keeps a file whole through a save, and `budgets` and `thinning` bound the size. `versioned` adds the versions of a bucket that has them.
@@ -24,6 +24,7 @@ pub(crate) mod expiry;
 mod history;
 pub mod key_history;
 pub mod pages;
+pub mod same_content;
 pub(in crate::store) mod saves;
 mod thinning;
 pub(crate) mod undo;
@@ -55,13 +56,15 @@ pub struct Trash<'a> {
     pub(in crate::store) store: &'a Store,
     /// Flags of new entries.
     flags: TrashFlags,
+    /// `true` if new entries record changes of the server itself.
+    is_by_server: bool,
 }
 
 impl Store {
     /// Returns the operations on the trash.
     #[doc(hidden)]
     pub const fn trash(&self) -> Trash<'_> {
-        Trash { store: self, flags: TrashFlags::empty() }
+        Trash { store: self, flags: TrashFlags::empty(), is_by_server: false }
     }
 
     /// Gives all buckets without a setting of their own a trash that keeps entries for this time.
@@ -77,6 +80,11 @@ impl Trash<'_> {
     /// Returns the trash whose new entries also have these flags.
     pub(in crate::store) const fn with_flags(self, flags: TrashFlags) -> Self {
         Self { flags: self.flags.union(flags), ..self }
+    }
+
+    /// Returns the trash whose new entries record changes of the server itself, or else those of clients.
+    pub(in crate::store) const fn by_server(self, is_by_server: bool) -> Self {
+        Self { is_by_server, ..self }
     }
 
     /// Returns the time for which a bucket keeps new entries, or `None` if its trash is off.

@@ -2,14 +2,17 @@
 
 use super::Trash;
 use super::entries::TrashEntry;
+use super::pages::PAGE;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::base::VersionId;
 use crate::meta::Expect;
 use crate::meta::Transaction;
 use crate::meta::keys;
+use crate::meta::keys::trash;
 use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashKey;
+use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::s3::acl::Grant;
 use crate::s3::name::ObjectKey;
@@ -54,7 +57,41 @@ pub(crate) enum RestoreAction {
     Delete,
 }
 
+/// The changes that clients have made to a key since a restore began.
+#[derive(Default)]
+pub(crate) struct ClientChanges {
+    /// `true` if they have written its latest version, which can be a delete marker.
+    has_written: bool,
+    /// The versions that they have deleted, replaced, renamed or given other metadata.
+    versions: Vec<VersionId>,
+}
+
+impl ClientChanges {
+    /// Returns whether an action would undo one of the changes. Other versions can still return behind the latest one.
+    pub(crate) fn are_undone_by(
+        &self,
+        action: &RestoreAction,
+        latest: Option<&Object>,
+        versioning: Versioning,
+    ) -> bool {
+        let is_changed =
+            |version: &records::Object| self.versions.iter().any(|it| it.is_same(version.head.version));
+        let has_any = self.has_written || !self.versions.is_empty();
+        has_any && latest.is_none_or(|latest| action.displaces(latest, versioning))
+            || action.version().is_some_and(is_changed)
+    }
+}
+
 impl RestoreAction {
+    /// Returns the version that the action brings back.
+    const fn version(&self) -> Option<&records::Object> {
+        match self {
+            Self::PutBack(past) | Self::Copy(past) => Some(&past.record),
+            Self::Update(updated) => Some(&updated.record),
+            Self::RemoveMarker(_) | Self::Delete => None,
+        }
+    }
+
     /// Refuses an action that needs a second reference to archived content. That can only move from the trash back to its bucket.
     pub(crate) fn check_archived(&self, target: BucketId) -> Result<(), String> {
         match self {
@@ -73,11 +110,7 @@ impl RestoreAction {
 
     /// Returns whether the action gives others than the owners access that none of these versions gives them.
     pub(crate) fn widens_access(&self, bucket_owner: &str, versions: &[Object]) -> bool {
-        let version = match self {
-            Self::PutBack(past) | Self::Copy(past) => &past.record,
-            Self::Update(updated) => &updated.record,
-            Self::RemoveMarker(_) | Self::Delete => return false,
-        };
+        let Some(version) = self.version() else { return false };
         let is_own = |grant: &Grant| {
             [bucket_owner, &version.head.owner]
                 .iter()
@@ -134,21 +167,31 @@ impl Trash<'_> {
         }
     }
 
-    /// Returns whether an action would undo a write that is newer than the start of its restore. A date in the future is that of a
-    /// wrong clock, and proves nothing. A delete marker has no content to lose, and may come from the rule that the restore undoes.
-    pub(crate) fn undoes_later_write(
+    /// Returns the changes that clients have made to a key after the start of a restore. A date in the future is that of a wrong
+    /// clock, and proves nothing. The changes of lifecycle rules do not count, because the restore may have to undo them.
+    pub(crate) async fn client_changes(
         self,
-        action: &RestoreAction,
+        (bucket, key): (BucketId, &str),
         latest: Option<&Object>,
-        versioning: Versioning,
         started: Option<Timestamp>,
-    ) -> bool {
-        latest.filter(|latest| !latest.record.head.is_delete_marker).zip(started).is_some_and(
-            |(latest, started)| {
-                let written = latest.record.head.modified;
-                started < written && written <= self.store.clock.now() && action.displaces(latest, versioning)
-            },
-        )
+    ) -> Result<ClientChanges, Error> {
+        let Some(started) = started else { return Ok(ClientChanges::default()) };
+        let is_later = |time: Timestamp| started < time && time <= self.store.clock.now();
+        let is_of_rule = |version: &records::Object| {
+            version.head.is_delete_marker && version.body.replication.as_ref().is_some_and(|it| it.is_local)
+        };
+        let has_written =
+            latest.is_some_and(|it| is_later(it.record.head.modified) && !is_of_rule(&it.record));
+        let (mut versions, mut after) = (Vec::new(), Some(trash::entries_until(bucket, key, started)));
+        while after.is_some() {
+            let mut entries = self.scan(trash::entries_of(bucket, key), after, PAGE).await?;
+            after = entries.get(PAGE - 1).map(|last| last.name.entry());
+            entries.retain(|it| {
+                is_later(it.name.id.at) && it.name.id.kind != TrashKind::Purged && !it.is_by_server()
+            });
+            versions.extend(entries.iter().map(|it| it.version.record.head.version));
+        }
+        Ok(ClientChanges { has_written, versions })
     }
 
     /// Commits an action of a restore that has begun at `started`. Returns `false` if the key has changed, and must be read again.
@@ -225,8 +268,12 @@ impl Trash<'_> {
         started: Option<Timestamp>,
     ) -> Result<bool, UpdateError<String>> {
         let (key, latest) = (change.key, change.latest().await?);
-        if self.undoes_later_write(action, latest.as_ref(), key.versioning, started) {
+        let changes = self.client_changes((key.bucket, key.key.as_str()), latest.as_ref(), started).await?;
+        if changes.are_undone_by(action, latest.as_ref(), key.versioning) {
             return Ok(false);
+        }
+        if started.is_some() {
+            change.attribute_to_server();
         }
         if key.versioning != Versioning::Enabled && latest.is_some() && self.keep_of(key.bucket())?.is_none()
         {

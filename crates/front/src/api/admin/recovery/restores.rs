@@ -47,7 +47,7 @@ impl RecoveryRequest<'_> {
                 .collect()
         };
         let (restored, removed, to) = (examples(false), examples(true), date::iso(request.to));
-        let RestorePage { counts, failures, next, .. } = page;
+        let RestorePage { counts, failures, expiring, next, .. } = page;
         Ok(json(
             StatusCode::OK,
             &wire::RestorePreview {
@@ -58,6 +58,7 @@ impl RecoveryRequest<'_> {
                 removed,
                 failures,
                 notes,
+                expiring,
                 next,
             },
         ))

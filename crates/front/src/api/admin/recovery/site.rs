@@ -44,6 +44,7 @@ impl RecoveryRequest<'_> {
             standby: None,
             complete: false,
             lag_seconds: None,
+            gaps: Vec::new(),
         };
         Ok(json(StatusCode::OK, &self.store.sites().site_status().await?.map_or(alone, Into::into)))
     }

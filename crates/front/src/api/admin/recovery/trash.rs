@@ -18,6 +18,7 @@ use crate::ops::setup::buckets::show_keep;
 use crate::recovery::Recovery as _;
 use crate::recovery::RecoveryError;
 use crate::s3::date;
+use crate::s3::etag::ETag;
 use crate::s3::name::BucketName;
 use crate::store::Bucket;
 use crate::store::Store;
@@ -107,10 +108,17 @@ impl RecoveryRequest<'_> {
     }
 
     pub(super) async fn list_entries(&self) -> Result<HttpResponse, AdminError> {
-        let [prefix, after, deleted, exact] =
-            self.request.parameters(["prefix", "after", "deleted", "exact"])?;
+        let [prefix, after, deleted, exact, etags] =
+            self.request.parameters(["prefix", "after", "deleted", "exact", "etags"])?;
         let keys = selection(prefix.as_deref(), exact.as_deref())?;
         let bucket = self.trash_of(deleted.as_deref(), keys).await?;
+        match etags {
+            Some(_) if keys != KeySelection::Prefix("") => {
+                return Err(AdminError::invalid("a search by etags takes no prefix"));
+            }
+            Some(etags) => return self.search_content(bucket, &etags, after.as_deref()).await,
+            None => {}
+        }
         let after = after.map(|after| position(bucket, &after)).transpose()?;
         let entries = self.store.trash().selected(bucket, keys, after.as_ref(), PAGE).await?;
         let next = entries.get(PAGE - 1).map(|last| token(&last.name));
@@ -119,7 +127,27 @@ impl RecoveryRequest<'_> {
             .filter(|entry| entry.name.id.kind.is_restorable())
             .map(version_document)
             .collect();
-        Ok(json(StatusCode::OK, &wire::TrashPage { entries, next }))
+        Ok(json(StatusCode::OK, &wire::TrashPage { entries, noncurrent: Vec::new(), next }))
+    }
+
+    async fn search_content(
+        &self,
+        bucket: BucketId,
+        etags: &str,
+        after: Option<&str>,
+    ) -> Result<HttpResponse, AdminError> {
+        let etags: Result<Vec<ETag>, _> = etags.split(',').map(str::parse).collect();
+        let etags = etags.map_err(|_| AdminError::invalid("etags must be a list of ETags with commas"))?;
+        let found = self.store.trash().with_etags(bucket, &etags, after).await?;
+        let found = found
+            .ok_or_else(|| AdminError::invalid("after must be the value of next in the previous reply"))?;
+        let entries = found.entries.into_iter().map(version_document).collect();
+        let noncurrent = found
+            .noncurrent
+            .into_iter()
+            .map(|(key, id)| wire::NoncurrentVersionDocument { key, version: id.to_string() })
+            .collect();
+        Ok(json(StatusCode::OK, &wire::TrashPage { entries, noncurrent, next: found.next }))
     }
 
     pub(super) async fn empty_trash(&self) -> Result<HttpResponse, AdminError> {
@@ -165,8 +193,8 @@ impl RecoveryRequest<'_> {
         if !self.request.force()? {
             self.store.restores().refuse_newer_shared_folder(&bucket, &entry).await?;
         }
-        self.store.restores().restore_entry(&bucket, &entry.name).await?;
-        Ok(json(StatusCode::OK, &version_document(entry)))
+        let expiring = self.store.restores().restore_entry(&bucket, &entry.name).await?;
+        Ok(json(StatusCode::OK, &wire::TrashedVersion { expiring, ..version_document(entry) }))
     }
 
     async fn live_bucket(&self) -> Result<Arc<Bucket>, AdminError> {
@@ -242,6 +270,8 @@ fn version_document(TrashEntry { name, version }: TrashEntry) -> wire::TrashedVe
         bytes: head.size,
         modified: date::iso(head.modified),
         deleted: date::iso(name.id.at),
+        etag: head.etag.to_string(),
+        expiring: false,
     }
 }
 

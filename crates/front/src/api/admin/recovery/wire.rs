@@ -83,12 +83,27 @@ pub struct TrashedVersion {
     pub modified: String,
     /// Time at which it was deleted or overwritten.
     pub deleted: String,
+    #[serde(default)]
+    pub etag: String,
+    /// After its restore, `true` if a lifecycle rule can delete it again within a day.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub expiring: bool,
+}
+
+/// A version in a bucket that is not the current object of its key.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct NoncurrentVersionDocument {
+    pub key: String,
+    pub version: String,
 }
 
 /// A page of the versions in a trash, by key and then oldest first.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct TrashPage {
     pub entries: Vec<TrashedVersion>,
+    /// Only a search by ETags finds these.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub noncurrent: Vec<NoncurrentVersionDocument>,
     pub next: Option<String>,
 }
 
@@ -137,6 +152,9 @@ pub struct RestorePreview {
     pub removed: Vec<String>,
     pub failures: Vec<String>,
     pub notes: Vec<String>,
+    /// Versions that come back, and that a lifecycle rule can delete again within a day.
+    #[serde(default)]
+    pub expiring: u64,
     pub next: Option<String>,
 }
 
@@ -154,6 +172,12 @@ pub struct RestoreDocument {
     pub counts: RestoreCounts,
     pub failures: Vec<String>,
     pub error: Option<String>,
+    /// Keys that were not restored, or only in part, because a client had changed them since the start.
+    #[serde(default)]
+    pub kept: u64,
+    /// Restored versions that a lifecycle rule can delete again within a day.
+    #[serde(default)]
+    pub expiring: u64,
 }
 
 /// The running restores, and the last ones that have ended.
@@ -265,6 +289,9 @@ pub struct SiteDocument {
     /// `true` if the standby has got all data once.
     pub complete: bool,
     pub lag_seconds: Option<f64>,
+    /// One sentence for each bucket whose history the standby has only in part.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub gaps: Vec<String>,
 }
 
 /// A request to add a standby.
@@ -287,7 +314,8 @@ pub struct PromotionDocument {
 
 impl From<(String, RestoreTask)> for RestoreDocument {
     fn from((id, task): (String, RestoreTask)) -> Self {
-        let RestoreTask { source, bucket, started, ended, counts, failures, error, .. } = task;
+        let RestoreTask { source, bucket, started, ended, counts, failures, error, kept, expiring, .. } =
+            task;
         let source = match source {
             RestoreSource::History { name, prefix, to, .. } => {
                 format!("{name}/{prefix} at {}", date::iso(to))
@@ -309,6 +337,8 @@ impl From<(String, RestoreTask)> for RestoreDocument {
             counts,
             failures,
             error,
+            kept,
+            expiring,
         }
     }
 }
@@ -351,7 +381,7 @@ impl From<BackupPlan> for BackupPlanDocument {
 }
 
 impl From<SiteStatus> for SiteDocument {
-    fn from(SiteStatus { state, is_complete, lag, .. }: SiteStatus) -> Self {
+    fn from(SiteStatus { state, is_complete, lag, gaps, .. }: SiteStatus) -> Self {
         let (standby, lag_seconds) = (state.standby.clone(), lag.map(|lag| lag.as_secs_f64()));
         Self {
             role: state.role,
@@ -359,6 +389,7 @@ impl From<SiteStatus> for SiteDocument {
             standby,
             complete: is_complete && lag.is_some(),
             lag_seconds,
+            gaps,
         }
     }
 }

@@ -42,6 +42,8 @@ export default {
     restoreText: ({ restored, removed, failed, isCut }) =>
       `Files that come back: ${format(restored)}. Newer files that go: ${format(removed)}.${failed ? ` Files that cannot be restored: ${format(failed)}.` : ''}` +
       `${isCut ? ' Only the first files were counted.' : ''} To undo this, restore to the present time.`,
+    restoreKept: ({ kept }) => `Files that were skipped, because someone changed them during the restore: ${format(kept)}.`,
+    restoreExpiring: ({ expiring }) => `Restored files that a lifecycle rule can delete again within a day: ${format(expiring)}.`,
     restoring: 'The restore has begun. It continues if you close the page.',
     notRestored: 'Not everything was restored. Administration, Trash says why.',
   },

@@ -51,10 +51,11 @@ function Earlier({ bucket, folder, time, go }) {
 
 /** What a restore would do. @param {string} bucket @param {{ to: string, prefix: string }} request */
 async function preview(bucket, request) {
-  const sums = { restored: 0, removed: 0, failed: 0, isCut: false };
+  const sums = { restored: 0, removed: 0, failed: 0, expiring: 0, isCut: false };
   for (let pages = 0, after; pages === 0 || (after && pages < PREVIEWED_MAX); pages++) {
-    const { counts, next } = await admin('POST', `buckets/${bucket}/restore-preview`, { ...request, after });
+    const { counts, expiring, next } = await admin('POST', `buckets/${bucket}/restore-preview`, { ...request, after });
     for (const name of /** @type {const} */ (['restored', 'removed', 'failed'])) sums[name] += counts[name];
+    sums.expiring += expiring;
     [after, sums.isCut] = [next, Boolean(next)];
   }
   return sums;
@@ -68,6 +69,8 @@ async function follow(restore) {
   }
   filesChanged();
   notify(t(restore.state === 'done' && restore.counts.failed === 0 ? 'files.restored' : 'objects.notRestored'));
+  if (restore.kept) notify(t('objects.restoreKept', restore));
+  if (restore.expiring) notify(t('objects.restoreExpiring', restore));
 }
 
 /** @param {{ place: import('./actions.js').Place, close: () => void }} properties */
@@ -77,7 +80,8 @@ export function Rewind({ place: { bucket, prefix, isVersioned }, close }) {
   const path = folderText(bucket, folder);
   const restore = async () => {
     const request = { to: time, prefix: folder };
-    const text = t('objects.restoreText', await preview(bucket, request));
+    const sums = await preview(bucket, request);
+    const text = t('objects.restoreText', sums) + (sums.expiring ? ` ${t('objects.restoreExpiring', sums)}` : '');
     if (!(await confirm({ title: t('objects.restoreTitle', { path, time: dateTime(time) }), text, submit: t('files.restore'), isDangerous: true }))) return;
     const started = await admin('POST', `buckets/${bucket}/restores`, request);
     close();
