@@ -126,6 +126,12 @@ impl Folders<'_> {
         self.store.put_row(files::restored(bucket), &Empty).await
     }
 
+    /// Changes the fingerprint of all buckets, because the metadata may have gone back in time.
+    pub async fn begin_history(self) -> Result<(), Error> {
+        let position = self.store.random_bytes().to_vec();
+        self.store.put_row(files::sync_history(), &Cursor { position }).await
+    }
+
     /// Returns the name of the history of this metadata. The first call chooses its random part.
     async fn history(self) -> Result<String, Error> {
         let term = self.store.role().current().await?.state.map_or(1, |state| state.term);

@@ -94,6 +94,12 @@ impl Holds<'_> {
 
     /// Holds the jobs that a cause endangers. A cause that is known already does not hold resumed jobs again.
     pub(crate) async fn place(self, cause: HoldCause) -> Result<(), Error> {
+        // Sync clients must keep the files that this state lacks. That comes first, because only a new hold leads here again.
+        if matches!(cause, HoldCause::Outdated(_))
+            && self.read().await?.1.iter().all(|hold| hold.cause != cause)
+        {
+            self.store.folders().begin_history().await?;
+        }
         self.change(|holds| {
             if holds.iter().all(|hold| hold.cause != cause) {
                 holds.push(self.new_hold(cause.clone()));

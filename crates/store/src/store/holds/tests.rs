@@ -71,3 +71,14 @@ async fn the_correction_of_a_slow_clock_is_held() {
     holds.note_jump(past, now).await.unwrap();
     assert!(holds.is_held("trash").await.unwrap());
 }
+
+#[tokio::test]
+async fn a_server_that_learns_of_a_later_state_tells_sync_clients_once() {
+    let fixture = Fixture::new(1, 1);
+    let mut fingerprints = Vec::new();
+    for _ in 0..3 {
+        fingerprints.push(fixture.store.folders().restore_fingerprint("user", &[], true).await.unwrap());
+        fixture.store.holds().place(HoldCause::Outdated("standby".to_owned())).await.unwrap();
+    }
+    assert!(fingerprints[0] != fingerprints[1] && fingerprints[1] == fingerprints[2], "{fingerprints:?}");
+}
