@@ -98,7 +98,9 @@ impl SourceBucket {
                 "versioning" => parse(document)
                     .is_ok_and(|state| excludes_keys(&state))
                     .then(|| "prefixes without versions get versions here".to_owned()),
-                "notification" => Some("needs the same event targets here (docs/guides/events.md)".to_owned()),
+                "notification" => {
+                    Some("needs the same event targets here (docs/guides/events.md)".to_owned())
+                }
                 "replication" => Some("is not copied; use holdall replication add".to_owned()),
                 _ => UNCOPIED.contains(&setting).then(|| NOT_COPIED.to_owned()),
             }
@@ -184,6 +186,11 @@ impl SourceBucket {
             }
         }
         Ok(found)
+    }
+
+    /// Returns the settings of the source that a later import can remove.
+    pub(crate) fn removable_settings(&self) -> Vec<&'static str> {
+        REMOVABLE.into_iter().filter(|setting| self.setting(setting).is_some()).collect()
     }
 
     /// Returns whether a setting can be removed.

@@ -128,7 +128,7 @@ impl S3Source {
     }
 
     /// Returns whether the server has said if a bucket has this setting.
-    pub(super) fn knows(&self, bucket: &str, setting: &'static str) -> bool {
+    pub(super) fn knows(&self, bucket: &str, setting: &str) -> bool {
         !self.gaps.borrow().unknown.contains(&(bucket.to_owned(), setting))
     }
 

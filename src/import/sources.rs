@@ -51,7 +51,7 @@ impl Source {
     }
 
     /// Returns whether a setting that a bucket was read without is known to be absent.
-    pub(crate) fn proves_absence(&self, bucket: &str, setting: &'static str) -> bool {
+    pub(crate) fn proves_absence(&self, bucket: &str, setting: &str) -> bool {
         self.server().is_some_and(|server| server.knows(bucket, setting))
     }
 

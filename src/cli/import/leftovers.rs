@@ -1,7 +1,11 @@
 //! Buckets and settings that only this server has. An import lists them, and removes them with `--delete`.
 //!
 //! A whole bucket goes only if an import of all buckets has brought it from the same source. Otherwise a second source, or a move
-//! bucket by bucket that frees the space on the source, would delete data that exists nowhere else.
+//! bucket by bucket that frees the space on the source, would delete data that exists nowhere else. Likewise, a setting goes
+//! only if an earlier import has found it at the source.
+
+use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use actix_rt::SystemRunner;
 
@@ -31,6 +35,8 @@ pub(super) struct Leftovers {
     source: Option<String>,
     /// Buckets with their settings that can be removed.
     settings: Vec<(String, &'static str)>,
+    /// The settings of each bucket that come from its source.
+    imported: BTreeMap<String, BTreeSet<String>>,
     /// Buckets that the source has deleted.
     buckets: Vec<String>,
     /// Buckets and settings that stay in any case, one line each.
@@ -53,22 +59,53 @@ impl Leftovers {
         admin: &mut AdminClient,
     ) -> anyhow::Result<()> {
         let here = system.block_on(copier.target.bucket_names())?;
-        for bucket in buckets.iter().filter(|bucket| here.contains(&bucket.name)) {
-            let name = &bucket.name;
-            for setting in system.block_on(bucket.only_here(&copier.source, &copier.target))? {
-                match SourceBucket::is_removable(setting) {
-                    true => self.settings.push((name.clone(), setting)),
-                    false => self.staying.push(format!("{name}: {setting}, which cannot be turned off")),
-                }
+        for bucket in buckets {
+            let (name, mut imported) = (&bucket.name, bucket.removable_settings());
+            imported.extend(bucket.quota.map(|_| QUOTA));
+            let mut imported: BTreeSet<String> = imported.into_iter().map(str::to_owned).collect();
+            if here.contains(name) {
+                let only_here = system.block_on(bucket.only_here(&copier.source, &copier.target))?;
+                imported.extend(self.sort_settings(copier, bucket, only_here, admin));
             }
-            if bucket.quota.is_none() && copier.source.proves_absence(name, QUOTA) {
-                match admin.get::<Bucket>(&format!("/admin/v1/buckets/{}", encoded(name))) {
-                    Ok(here) => self.settings.extend(here.quota.bytes.map(|_| (name.clone(), QUOTA))),
-                    Err(error) => self.staying.push(format!("{name}: maybe a quota: {error}")),
-                }
-            }
+            self.imported.insert(name.clone(), imported);
         }
         Ok(())
+    }
+
+    /// Decides which settings of a bucket can be removed, among its quota and those that it has `only_here`. Returns the
+    /// settings that still count as brought by earlier imports.
+    fn sort_settings(
+        &mut self,
+        copier: &Copier,
+        bucket: &SourceBucket,
+        mut only_here: Vec<&'static str>,
+        admin: &mut AdminClient,
+    ) -> Vec<String> {
+        let name = &bucket.name;
+        if bucket.quota.is_none() && copier.source.proves_absence(name, QUOTA) {
+            match admin.get::<Bucket>(&format!("/admin/v1/buckets/{}", encoded(name))) {
+                Ok(here) => only_here.extend(here.quota.bytes.map(|_| QUOTA)),
+                Err(error) => self.staying.push(format!("{name}: maybe a quota: {error}")),
+            }
+        }
+        let (mut earlier, reason) = match admin.get::<BucketSource>(&path(name)) {
+            Ok(marked) => (marked.settings.unwrap_or_default(), "which no import has recorded".to_owned()),
+            Err(error) => (Vec::new(), format!("whose origin is unknown: {error}")),
+        };
+        // Once both sides lack a setting, the next one here is local.
+        earlier.retain(|setting| {
+            only_here.contains(&setting.as_str()) || !copier.source.proves_absence(name, setting)
+        });
+        for setting in only_here {
+            if setting != QUOTA && !SourceBucket::is_removable(setting) {
+                self.staying.push(format!("{name}: {setting}, which cannot be turned off"));
+            } else if earlier.iter().any(|imported| imported == setting) {
+                self.settings.push((name.clone(), setting));
+            } else {
+                self.staying.push(format!("{name}: {setting}, {reason}"));
+            }
+        }
+        earlier
     }
 
     /// Finds the buckets that only this server has. `at_source` are the names in the list of the source.
@@ -111,12 +148,15 @@ impl Leftovers {
         print_list("Only here, and stays:", &self.staying);
     }
 
-    /// Gives the buckets the name of the source, or takes it from them if single buckets are imported.
+    /// Gives the buckets the name of the source, or takes it from them if single buckets are imported. Also records
+    /// which of their settings are imported.
     pub(super) fn mark(&self, copier: &Copier, buckets: &[SourceBucket], admin: &mut AdminClient) {
-        let mark = BucketSource { source: self.source.clone().filter(|_| copier.source.proves_deletes()) };
-        let mut set = buckets
-            .iter()
-            .map(|bucket| admin.change::<BucketSource>("PUT", &path(&bucket.name), Some(&mark)));
+        let source = self.source.clone().filter(|_| copier.source.proves_deletes());
+        let mut set = buckets.iter().map(|bucket| {
+            let settings = self.imported.get(&bucket.name).map(|names| names.iter().cloned().collect());
+            let mark = BucketSource { source: source.clone(), settings };
+            admin.change::<BucketSource>("PUT", &path(&bucket.name), Some(&mark))
+        });
         if let Some(error) = set.find_map(Result::err) {
             say!("The source of the buckets cannot be recorded, which a later --delete needs: {error}");
         }
@@ -124,19 +164,26 @@ impl Leftovers {
 
     /// Removes the settings, and returns a sentence for each that is still there.
     pub(super) fn remove_settings(
-        &self,
+        &mut self,
         system: &SystemRunner,
         copier: &Copier,
         admin: &mut AdminClient,
     ) -> Vec<String> {
-        let remove = |(bucket, setting): &(String, &'static str)| match *setting {
-            QUOTA => set_quota(admin, bucket, None, |_| true),
-            _ => {
-                let removed = system.block_on(SourceBucket::remove(bucket, setting, &copier.target));
-                removed.err().map(|error| format!("{bucket}: the removal of {setting}: {error}"))
+        let mut failures = Vec::new();
+        for (bucket, setting) in &self.settings {
+            let failure = match *setting {
+                QUOTA => set_quota(admin, bucket, None, |_| true),
+                _ => {
+                    let removed = system.block_on(SourceBucket::remove(bucket, setting, &copier.target));
+                    removed.err().map(|error| format!("{bucket}: the removal of {setting}: {error}"))
+                }
+            };
+            if let Some(imported) = self.imported.get_mut(bucket).filter(|_| failure.is_none()) {
+                imported.remove(*setting);
             }
-        };
-        self.settings.iter().filter_map(remove).collect()
+            failures.extend(failure);
+        }
+        failures
     }
 
     /// Deletes the imported versions of the buckets, and then each bucket that is empty. Returns a sentence for each failure.

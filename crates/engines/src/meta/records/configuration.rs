@@ -109,6 +109,16 @@ impl Configuration for BucketImportSource {
     const SUB_RESOURCE: &'static str = "import-source";
 }
 
+/// Names the settings that imports have found at the source of the bucket. An import may remove only these.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BucketImportedSettings(pub Vec<String>);
+
+impl Record for BucketImportedSettings {}
+
+impl Configuration for BucketImportedSettings {
+    const SUB_RESOURCE: &'static str = "imported-settings";
+}
+
 /// The actions of the lifecycle rules that delete whole keys. A server that does not know this document deletes less.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BucketKeyExpirations(pub Vec<KeyExpiration>);

@@ -45,6 +45,7 @@ pub use configuration::BucketConfigurations;
 pub use configuration::BucketCors;
 pub use configuration::BucketEncryption;
 pub use configuration::BucketImportSource;
+pub use configuration::BucketImportedSettings;
 pub use configuration::BucketIsLocal;
 pub use configuration::BucketKeyExpirations;
 pub use configuration::BucketLifecycle;

@@ -20,6 +20,9 @@ use crate::store::VolumeStatus;
 /// Maximum length of the name of a source. It is enough for a URL with the longest host name.
 const SOURCE_BYTES_MAX: usize = 300;
 
+/// Maximum length of the names of all imported settings of a bucket. An import has six short ones.
+const SETTINGS_BYTES_MAX: usize = 300;
+
 /// The volumes that take new data. Shared mode has none.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WritableVolumes {
@@ -49,6 +52,9 @@ pub struct VolumeSpace {
 #[serde(deny_unknown_fields)]
 pub struct BucketSource {
     pub source: Option<String>,
+    /// Names of the imported settings. A request without them leaves them as they are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settings: Option<Vec<String>>,
 }
 
 /// Handles a request to one of these endpoints.
@@ -58,15 +64,21 @@ pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, A
     }
     let (service, bucket) = (request.state.backend.identities()?, percent_decode(request.parameter)?);
     if request.operation == Operation::SetImportSource {
-        let BucketSource { source } = body::parse(&request.body)?;
+        let BucketSource { source, settings } = body::parse(&request.body)?;
         if source.as_ref().is_some_and(|source| source.len() > SOURCE_BYTES_MAX) {
             return Err(AdminError::invalid(format!(
                 "source must not have more than {SOURCE_BYTES_MAX} bytes"
             )));
         }
-        service.set_import_source(&bucket, source.as_deref()).await?;
+        if settings.as_ref().is_some_and(|names| names.join(",").len() > SETTINGS_BYTES_MAX) {
+            return Err(AdminError::invalid(format!(
+                "settings must not have more than {SETTINGS_BYTES_MAX} bytes"
+            )));
+        }
+        service.set_import_source(&bucket, source.as_deref(), settings).await?;
     }
-    Ok(json(StatusCode::OK, &BucketSource { source: service.import_source(&bucket).await? }))
+    let settings = Some(service.imported_settings(&bucket).await?).filter(|names| !names.is_empty());
+    Ok(json(StatusCode::OK, &BucketSource { source: service.import_source(&bucket).await?, settings }))
 }
 
 fn space(request: &AdminRequest<'_>) -> WritableVolumes {

@@ -77,6 +77,7 @@ fn actions_that_delete_keys_and_the_source_of_an_import() {
     ";
     assert_document(&BucketKeyExpirations(vec![key]), "key-expirations", 1, expected);
     assert_document(&BucketImportSource("id".to_owned()), "import-source", 1, "02 'id'");
+    assert_document(&BucketImportedSettings(vec!["cors".to_owned()]), "imported-settings", 1, "01 04 'cors'");
 }
 
 #[test]

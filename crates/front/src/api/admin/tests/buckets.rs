@@ -77,4 +77,9 @@ fn a_bucket_remembers_the_source_of_its_import() {
     }
     assert_eq!(listener.send_json("PUT", path, &json!({"source": "x".repeat(301)})).status, 400);
     assert_eq!(listener.get("/admin/v1/buckets/none/import-source").status, 404);
+    let imported = json!({"source": null, "settings": ["quota"]});
+    for sent in [&imported, &json!({"source": null})] {
+        assert_eq!(listener.send_json("PUT", path, sent).json(), imported);
+    }
+    assert_eq!(listener.send_json("PUT", path, &json!({"settings": ["x".repeat(301)]})).status, 400);
 }

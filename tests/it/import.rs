@@ -1,0 +1,38 @@
+//! `holdall import` from another Holdall.
+
+use crate::harness::process::Process;
+use crate::harness::process::output_of;
+use crate::harness::server::ACCESS_KEY;
+use crate::harness::server::SECRET_KEY;
+use crate::harness::server::Server;
+
+const TAGS: &str = "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>";
+
+const ENCRYPTION: &str = "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>\
+    <SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
+
+#[test]
+fn only_imported_settings_are_removed() {
+    let (source, server) = (Server::start(), Process::start(1, &[]));
+    let (old, new) = (source.client_with_bucket("data"), server.s3());
+    let (url, endpoint) = (format!("http://{}", source.address()), format!("http://{}", server.address));
+    let import = || {
+        let arguments =
+            ["import", &url, "--endpoint", &endpoint, "--yes", "--delete", "--access-key", "environment"];
+        let keys = [("AWS_ACCESS_KEY_ID", ACCESS_KEY), ("AWS_SECRET_ACCESS_KEY", SECRET_KEY)];
+        let ended = output_of(server.command(&arguments).envs(keys));
+        assert_eq!(ended.code, 0, "{ended:?}");
+        ended.out + &ended.err
+    };
+    assert!(old.put("/data?tagging", TAGS).status < 300);
+    import();
+    assert_eq!((new.get("/data?tagging").status, new.put("/data?encryption", ENCRYPTION).status), (200, 200));
+    assert_eq!(old.delete("/data?tagging").status, 204);
+    let said = import();
+    assert!(said.contains("data: encryption, which no import has recorded"), "{said}");
+    assert_eq!((new.get("/data?tagging").status, new.get("/data?encryption").status), (404, 200));
+    // These tags are local, although earlier ones were imported.
+    assert!(new.put("/data?tagging", TAGS).status < 300);
+    import();
+    assert_eq!(new.get("/data?tagging").status, 200);
+}
