@@ -10,6 +10,7 @@ mod clouds;
 mod encryption;
 mod harness;
 mod identity;
+mod import;
 mod limits_page;
 mod mail;
 mod mounts;
@@ -19,6 +20,7 @@ mod outgoing;
 mod part_store;
 mod previews;
 mod released;
+mod replication;
 #[path = "../rig/mod.rs"]
 #[allow(clippy::disallowed_methods, reason = "the test rig simulates a disk that loses files")]
 mod rig;

@@ -154,7 +154,16 @@ impl World<'_> {
             let versions = self.send(|root| root.get(&format!("/{name}?versions")))?;
             let keys = elements(&versions, "Key");
             if keys.is_empty() {
-                return self.send(|root| root.delete(&format!("/{name}"))).map(drop);
+                let delete = || self.repeat(|| self.sites[0].client().delete(&format!("/{name}")));
+                let reply = delete();
+                // A paused job or a cut cable keeps deletions from the replication target. The refusal names the way out.
+                let text = reply.text();
+                let advice =
+                    text.split_once("replication remove ").and_then(|(_, rest)| rest.split_once(' '));
+                let Some((id, _)) = advice else { return success(reply).map(drop) };
+                let path = format!("/admin/v1/replication-targets/{id}?force=true");
+                success(self.repeat(|| self.sites[0].admin_client().delete(&path)))?;
+                return success(delete()).map(drop);
             }
             for (key, version) in keys.iter().zip(elements(&versions, "VersionId")) {
                 self.send(|root| root.delete(&format!("/{name}/{key}?versionId={version}")))?;

@@ -22,7 +22,7 @@ pub const VIA_HEADER: &str = "x-holdall-via";
 /// Header of the responses to these requests: the id of the site, and its position in its history.
 pub const POSITION_HEADER: &str = "x-holdall-position";
 
-/// Key of the object that a source writes and deletes to find out what its target does with version ids. No rule matches it.
+/// Key of the object that a source writes and deletes to find out what its target does with version ids.
 pub const PROBE: &str = ".holdall-replication-probe";
 
 /// Beginning of the ARN of a bucket, which AWS has in `Destination`.
@@ -153,7 +153,7 @@ impl Replication {
     /// Returns the enabled rules that match an object: one for each destination.
     pub fn matching(&self, key: &str, tags: &[(String, String)]) -> Vec<&ReplicationRule> {
         let mut matching: Vec<&ReplicationRule> = Vec::new();
-        for rule in self.rules.iter().filter(|rule| rule.matches(key, tags)) {
+        for rule in self.rules.iter().filter(|rule| rule.is_enabled && rule.matches(key, tags)) {
             match matching.iter_mut().find(|other| other.destination == rule.destination) {
                 Some(other) if other.priority < rule.priority => *other = rule,
                 Some(_) => {}
@@ -233,14 +233,12 @@ impl Replication {
 }
 
 impl ReplicationRule {
-    fn matches(&self, key: &str, tags: &[(String, String)]) -> bool {
-        let is_excluded = key == PROBE
-            || self.excluded_prefixes.iter().any(|prefix| key.starts_with(prefix))
+    /// Returns whether the filter of the rule matches an object, even if the rule is disabled.
+    #[doc(hidden)]
+    pub fn matches(&self, key: &str, tags: &[(String, String)]) -> bool {
+        let is_excluded = self.excluded_prefixes.iter().any(|prefix| key.starts_with(prefix))
             || self.excluded_tags.iter().any(|tag| tags.contains(tag));
-        self.is_enabled
-            && key.starts_with(&self.prefix)
-            && self.tags.iter().all(|tag| tags.contains(tag))
-            && !is_excluded
+        key.starts_with(&self.prefix) && self.tags.iter().all(|tag| tags.contains(tag)) && !is_excluded
     }
 
     /// Returns the bucket, if the destination is one as on AWS.

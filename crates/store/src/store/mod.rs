@@ -202,6 +202,7 @@ pub use jobs::replication::refused_queue;
 pub use jobs::replication::replication_queue;
 pub use jobs::replication::skipped_queue;
 pub use jobs::replication_outbox::RuleEffect;
+pub use jobs::replication_outbox::matching_rules;
 pub use jobs::replication_outbox::rule_effect;
 pub use jobs::replication_removals::removals_queue;
 pub use objects::ObjectIndex;

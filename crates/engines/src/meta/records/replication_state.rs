@@ -108,6 +108,9 @@ pub struct ReplicationState {
     pub was_restored: bool,
     /// The log of removals has all deletions after this time.
     pub logged_from: Timestamp,
+    /// Time at which this deployment went back to an earlier state, as long as the target may have newer tags and locks.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rolled_back: Option<Timestamp>,
 }
 
 /// The part of the state of a pass that is not in its [`ReplicationScan`](super::ReplicationScan).

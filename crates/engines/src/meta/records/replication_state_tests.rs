@@ -12,7 +12,7 @@ fn stored_documents_are_read() {
     let text = concat!(
         r#"{"error":"e","retries":1,"position":{"site":"s","run":2,"epoch":3,"first_commit":4,"last_commit":5},"#,
         r#""witness":{"key":"k","version":"null","copied":6},"due":["upgrade","copy","rules","compare","repair"],"#,
-        r#""pass":{"cause":"copy","error":"p","excluded":7,"differences":8},"differences":9,"was_restored":true,"logged_from":10}"#
+        r#""pass":{"cause":"copy","error":"p","excluded":7,"differences":8},"differences":9,"was_restored":true,"logged_from":10,"rolled_back":11}"#
     );
     let state: ReplicationState = serde_json::from_str(text).unwrap();
     assert_eq!(serde_json::to_string(&state).unwrap(), text);

@@ -229,10 +229,12 @@ pub(super) async fn drop_failures(request: &AdminRequest<'_>) -> Result<DroppedF
     let store = store_of(request)?;
     let target = find(&store, request.parameter).await?;
     let dropped = store.job_state().drop_replication_failures(&target.arn()).await?;
-    store
-        .job_state()
-        .change_replication_state(&target.id, |state, _| (state.differences, state.was_restored) = (0, false))
-        .await?;
+    let accept = |state: &mut ReplicationState, _: &mut _| {
+        // Until a comparison has shown differences, the operator cannot know what a repair would overwrite.
+        state.rolled_back = state.rolled_back.filter(|_| state.differences == 0);
+        (state.differences, state.was_restored) = (0, false);
+    };
+    store.job_state().change_replication_state(&target.id, accept).await?;
     tracing::warn!(target = target.arn(), dropped, "an operator discarded changes that were not copied");
     Ok(DroppedFailures { dropped })
 }

@@ -297,7 +297,7 @@ impl LifecycleJob {
         let bucket = &bucket_rules.bucket.record;
         let found = self.store.objects().version(bucket.id, key, head.version).await?;
         let Some(object) = found.filter(|object| object.record.head == *head) else { return Ok(None) };
-        let is_awaited = self.store.job_state().awaits_copy(bucket, &object.record).await?;
+        let is_awaited = self.store.job_state().awaits_copy(bucket, key.as_str(), &object.record).await?;
         Ok(Some(object).filter(|_| !is_awaited))
     }
 

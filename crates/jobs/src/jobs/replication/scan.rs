@@ -34,6 +34,7 @@ use crate::store::ListVersionsQuery;
 use crate::store::Object;
 use crate::store::RuleEffect;
 use crate::store::VersionItem;
+use crate::store::matching_rules;
 use crate::store::removals_queue;
 use crate::store::rule_effect;
 use crate::sys::timer;
@@ -56,6 +57,10 @@ const EXAMPLES: usize = 20;
 /// Time between two looks for a pass, and for room in the queue.
 const PAUSE: Duration = Duration::from_secs(1);
 
+/// Description of a difference that a repair leaves, because this side has gone back in time.
+const MAYBE_NEWER: &str = "different tags or locks, which a repair keeps because they may be newer than this restored \
+                           side; replicate back from the target, or discard the differences and repair again";
+
 /// Passes over the bucket of a target.
 pub(super) struct Scanner<'a> {
     pub(super) copier: &'a Copier,
@@ -72,6 +77,8 @@ struct RunningPass {
     is_suspicious: bool,
     /// Versions that only the target has count, too, if they are not newer than this. The target may have lost their deletion.
     doubtful_until: Option<Timestamp>,
+    /// `true` if this side has gone back in time, so that the target may have newer tags and locks.
+    is_behind: bool,
 }
 
 /// A version of the bucket, and what the rules do with it.
@@ -120,8 +127,9 @@ impl Scanner<'_> {
             // If the target has all logged deletions, it has newer versions for other reasons.
             let doubtful_until =
                 is_suspicious.then_some(if lacks_removals { scan.begun } else { state.logged_from });
-            let state = PassState { error: None, ..state.pass };
-            let mut pass = RunningPass { scan: scan.clone(), state, is_suspicious, doubtful_until };
+            let (is_behind, state) = (state.rolled_back.is_some(), PassState { error: None, ..state.pass });
+            let mut pass =
+                RunningPass { scan: scan.clone(), state, is_suspicious, doubtful_until, is_behind };
             if scan.compares && scan.cursor.is_empty() {
                 if removes {
                     self.repeat_removals(&mut pass, unlocks).await?;
@@ -306,7 +314,7 @@ impl Scanner<'_> {
         pass: &RunningPass,
         (key, object, is_latest): (&ObjectKey, &records::Object, bool),
     ) -> RuleEffect {
-        let matching = rules.matching(key.as_str(), &object.body.tags);
+        let matching = matching_rules(rules, key.as_str(), object);
         let Some(rule) = matching.into_iter().find(|rule| rule.destination == self.copier.arn) else {
             return RuleEffect::Excludes;
         };
@@ -433,6 +441,14 @@ impl Scanner<'_> {
         let state = self.copier.state(&version.object.record).map(|copy| copy.state);
         let mut notes = ChangeNotes { forces: pass.state.cause.is_none(), ..ChangeNotes::default() };
         let what = match difference {
+            CopyDifference::Metadata(_) | CopyDifference::StricterLock(Some(_))
+                if notes.forces && pass.is_behind =>
+            {
+                pass.scan.different += 1;
+                pass.state.differences += 1;
+                pass.note(MAYBE_NEWER, key, &id);
+                return None;
+            }
             CopyDifference::StricterLock(other) => {
                 pass.state.differences += u64::from(pass.is_suspicious);
                 pass.note("keeps a stricter lock at the target", key, &id);
@@ -522,6 +538,8 @@ impl RunningPass {
         }
         if self.scan.compares {
             state.differences = self.state.differences;
+            // A pass from before the restore has not seen all keys as they are now.
+            state.rolled_back.take_if(|at| *at <= self.scan.begun && self.scan.different == 0);
             state.was_restored =
                 state.differences > 0 && (state.was_restored || self.state.cause == Some(DuePass::Repair));
         } else if state.differences > 0 && self.scan.queued > 0 {

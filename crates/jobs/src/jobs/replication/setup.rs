@@ -76,6 +76,7 @@ impl Remote {
     /// Writes a version with an id of ours and deletes it. Returns whether it kept the id.
     async fn keeps_version(&self, has_lock: bool, source: &ProbeSource<'_>) -> Result<bool, CopyError> {
         let now = source.now;
+        // A Holdall recognizes the probe by its key, its size and the count of 0, and does not copy it on.
         let version = VersionId::new(now.as_millis() * 1000, 0);
         let original = Original { version, modified: now, etag: None::<ETag>, is_import: false };
         let mut headers = Vec::new();

@@ -14,6 +14,7 @@ use crate::base::MAIN_CANONICAL_ID;
 use crate::ops::Error;
 use crate::ops::RequestContext;
 use crate::ops::bucket::create;
+use crate::ops::bucket::delete::delete_if_empty;
 use crate::policy::PolicyDocument;
 use crate::policy::PrincipalPolicies;
 use crate::policy::RequiredPermission;
@@ -153,7 +154,9 @@ impl FileLayer<'_> {
     pub async fn delete_team(&self, bucket: &str) -> Result<(), Error> {
         let bucket = self.open_team(bucket).await?;
         self.require_not_denied("s3:DeleteBucket", &bucket.name)?;
-        if matches!(self.store().buckets().delete(&bucket.name).await?, DeleteBucketOutcome::NotEmpty) {
+        if delete_if_empty(self.store(), &bucket.row.record, &bucket.name).await?
+            == DeleteBucketOutcome::NotEmpty
+        {
             return Err(Error::new(ErrorCode::BucketNotEmpty));
         }
         self.context.entry(MANAGE_TEAMS, &format!("arn:aws:s3:::{}", bucket.name)).changed();

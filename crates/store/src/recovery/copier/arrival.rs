@@ -44,6 +44,12 @@ impl CopyArrival {
         if self.rebuilds(SystemRow::ReplicationState.kind()) && !self.has_own_queues {
             self.prepare_replication(store).await?;
         }
+        // A damaged row of a target must not stop a recovery.
+        if (self.copy == CopyKind::Backup || self.may_lack_changes)
+            && let Err(error) = store.job_state().note_rollback().await
+        {
+            tracing::warn!(%error, "a repair may overwrite newer tags and locks at replication targets");
+        }
         let mut transaction = Transaction::new();
         match self.rebuilds(DataRow::Event.kind()) {
             true => store.job_state().continue_sequencers(&mut transaction, self.last_sequencer).await?,

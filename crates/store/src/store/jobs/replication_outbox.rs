@@ -7,6 +7,7 @@ use super::replication::is_unreadable;
 use super::replication::replication_queue;
 use super::replication::skipped_queue;
 use crate::base::Timestamp;
+use crate::base::VersionId;
 use crate::meta::Transaction;
 use crate::meta::records;
 use crate::meta::records::BucketReplication;
@@ -19,6 +20,7 @@ use crate::meta::records::RetentionBypass;
 use crate::s3::event::EventType;
 use crate::s3::object_lock::Retention;
 use crate::s3::object_lock::RetentionMode;
+use crate::s3::replication::PROBE;
 use crate::s3::replication::Replication;
 use crate::s3::replication::ReplicationRule;
 use crate::s3::versioning::Versioning;
@@ -43,6 +45,25 @@ pub enum RuleEffect {
     Skips(&'static str),
     /// The rule leaves the version out on purpose.
     Excludes,
+}
+
+/// Returns the enabled rules that match a version: one for each target.
+pub fn matching_rules<'a>(
+    rules: &'a Replication,
+    key: &str,
+    object: &records::Object,
+) -> Vec<&'a ReplicationRule> {
+    if is_probe(key, object) { Vec::new() } else { rules.matching(key, &object.body.tags) }
+}
+
+/// Returns whether another server has written this version to test this one as a target. It is not copied on, because its
+/// deletion may not follow. An object of a user can have the same key.
+fn is_probe(key: &str, object: &records::Object) -> bool {
+    let head = &object.head;
+    key == PROBE
+        && object.body.replication.as_ref().is_some_and(|replication| replication.is_replica)
+        && (head.size, head.is_delete_marker) == (0, false)
+        && head.version == VersionId::new(head.version.number(), 0)
 }
 
 /// Returns what a rule does with a version that matches its filter.
@@ -92,7 +113,7 @@ impl Outbox<'_> {
             return Ok(());
         }
         let notes = notes_of(cause);
-        for rule in rules.0.matching(versioned_key.key.as_str(), &object.body.tags) {
+        for rule in matching_rules(&rules.0, versioned_key.key.as_str(), object) {
             if notes.via.is_none() || rule.copies_replica_changes {
                 let change = self.change(versioned_key, EventType::Put, object, rule);
                 enqueue(transaction, object, rule_effect(&rules.0, rule, object), (change, notes.clone()));
@@ -136,7 +157,7 @@ impl Outbox<'_> {
             keeps_retention: old.body.retention == new.body.retention,
             ..notes_of(cause)
         };
-        for rule in rules.0.matching(versioned_key.key.as_str(), &new.body.tags) {
+        for rule in matching_rules(&rules.0, versioned_key.key.as_str(), new) {
             let state = object.body.replication.as_ref().and_then(|replication| state_at(replication, rule));
             let effect = rule_effect(&rules.0, rule, &object);
             let is_known = matches!(effect, RuleEffect::Skips(_)) && state.is_some();
@@ -170,7 +191,7 @@ impl Outbox<'_> {
         }
         let bypass = bypass(object.body.retention, None, self.store.clock.now());
         let notes = ChangeNotes { bypass, ..notes_of(cause) };
-        for rule in rules.0.matching(versioned_key.key.as_str(), &object.body.tags) {
+        for rule in matching_rules(&rules.0, versioned_key.key.as_str(), object) {
             if rule.copies_deletes
                 && (notes.via.is_none() || rule.copies_replica_changes)
                 && !is_unreadable(object)

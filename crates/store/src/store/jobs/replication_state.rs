@@ -1,4 +1,4 @@
-//! The state of a replication target and of the pass over its bucket, and what the lifecycle must wait for.
+//! The state of a replication target and of the pass over its bucket, and what the lifecycle and DeleteBucket must wait for.
 
 use super::replication::is_unreadable;
 use super::replication::refused_queue;
@@ -6,6 +6,9 @@ use super::replication::replication_queue;
 use super::replication::scan_key;
 use super::replication::skipped_queue;
 use super::replication::target_key;
+use super::replication_outbox::RuleEffect;
+use super::replication_outbox::rule_effect;
+use crate::base::Timestamp;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
@@ -19,8 +22,13 @@ use crate::meta::records::PassState;
 use crate::meta::records::ReplicationScan;
 use crate::meta::records::ReplicationState;
 use crate::meta::records::ReplicationTarget;
+use crate::s3::event::EventType;
+use crate::s3::replication::Replication;
 use crate::store::Error;
 use crate::store::JobState;
+
+/// Number of changes in a queue among which a request looks for a deletion. A longer queue counts as having one.
+const SEARCHED_MAX: usize = 1000;
 
 /// Returns the key of the row with the state of a target.
 pub(super) fn state_key(id: &str) -> RowKey {
@@ -39,6 +47,23 @@ fn state_of(row: Option<&Stored<Cursor>>) -> Result<ReplicationState, Error> {
     };
     serde_json::from_slice(&row.record.position)
         .map_err(|error| Error::internal("read the state of a replication target", error.to_string()))
+}
+
+/// Returns whether the rule that copies a version to a target is disabled. Enabling it begins a pass that finds the version.
+fn has_disabled_rule(
+    rules: &Replication,
+    target: &ReplicationTarget,
+    key: &str,
+    object: &records::Object,
+) -> bool {
+    let arn = target.arn();
+    let matching =
+        rules.rules.iter().filter(|rule| rule.destination == arn && rule.matches(key, &object.body.tags));
+    matching.max_by_key(|rule| (rule.is_enabled, rule.priority)).is_some_and(|rule| {
+        !rule.is_enabled
+            && (rule.copies_existing || object.head.modified >= target.added)
+            && rule_effect(rules, rule, object) != RuleEffect::Excludes
+    })
 }
 
 impl JobState<'_> {
@@ -119,17 +144,50 @@ impl JobState<'_> {
         self.change_replication_state(id, begin).await
     }
 
+    /// Records that this deployment has lost its latest changes, which its targets may have.
+    pub(crate) async fn note_rollback(self) -> Result<(), Error> {
+        let now = self.store.clock.now();
+        for target in self.replication_targets().await? {
+            self.change_replication_state(&target.record.id, |state, _| state.rolled_back = Some(now))
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the id of a target that must still get deletions of a bucket, and the time of the oldest change in their queue.
+    #[doc(hidden)]
+    pub async fn uncopied_deletions(
+        self,
+        bucket: &records::Bucket,
+    ) -> Result<Option<(String, Timestamp)>, Error> {
+        let targets = self.replication_targets().await?.into_iter().map(|row| row.record);
+        // An older target belongs to a deleted bucket with the same name.
+        for target in targets.filter(|target| target.bucket == bucket.name && bucket.created <= target.added)
+        {
+            for queue in [target.arn(), refused_queue(&target.arn())] {
+                let rows = self.events_for(&queue, None, SEARCHED_MAX + 1).await?;
+                let has_deletion = rows.len() > SEARCHED_MAX
+                    || rows.iter().any(|(_, event)| event.record.kind == EventType::Delete);
+                if let Some((_, oldest)) = rows.first().filter(|_| has_deletion) {
+                    return Ok(Some((target.id, oldest.record.at)));
+                }
+            }
+        }
+        Ok(None)
+    }
+
     /// Returns whether a target must still get this version, or a change of it. The lifecycle then leaves the version alone.
     /// Only versions with SSE-C never wait, because nothing that an operator does can copy them.
     #[doc(hidden)]
     pub async fn awaits_copy(
         self,
         bucket: &records::Bucket,
+        key: &str,
         object: &records::Object,
     ) -> Result<bool, Error> {
         let copies = object.body.replication.as_deref();
-        let has_rules = bucket.shared::<BucketReplication>()?.is_some();
-        if is_unreadable(object) || !has_rules && copies.is_none_or(|of| of.copies.is_empty()) {
+        let rules = bucket.shared::<BucketReplication>()?;
+        if is_unreadable(object) || rules.is_none() && copies.is_none_or(|of| of.copies.is_empty()) {
             return Ok(false);
         }
         let targets = self.replication_targets().await?.into_iter().map(|row| row.record);
@@ -139,6 +197,12 @@ impl JobState<'_> {
             let queues = match copies.and_then(|of| of.copy(replication_queue(&arn))).map(|copy| copy.state) {
                 Some(CopyState::Pending) => vec![arn.clone(), refused_queue(&arn)],
                 Some(CopyState::Failed) => vec![refused_queue(&arn), skipped_queue(&arn)],
+                None if rules
+                    .as_ref()
+                    .is_some_and(|rules| has_disabled_rule(&rules.0, &target, key, object)) =>
+                {
+                    return Ok(true);
+                }
                 Some(CopyState::Completed) | None => Vec::new(),
             };
             for queue in queues {

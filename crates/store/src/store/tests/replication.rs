@@ -503,3 +503,44 @@ async fn logged_removals_are_sent_again_until_they_are_too_old() {
     jobs.repeat_removals(TARGET, later, true).await.unwrap();
     assert_eq!(queued(&fixture, &log).await, []);
 }
+
+#[tokio::test]
+async fn a_version_waits_for_a_disabled_rule_that_would_copy_it() {
+    let fixture = Fixture::new(1, 1);
+    let bucket = versioned(&fixture).await;
+    add_target(&fixture).await;
+    let text = format!(
+        "<ReplicationConfiguration><Rule><Status>Disabled</Status><Prefix>copied/</Prefix>\
+         <Destination><Bucket>{TARGET}</Bucket></Destination></Rule></ReplicationConfiguration>"
+    );
+    let rules = records::BucketReplication(crate::s3::replication::read(text.as_bytes()).unwrap());
+    let bucket = fixture.configure(&bucket, |row| row.configure(&rules)).await;
+    let without = fixture.configure(&bucket, |row| row.forget::<records::BucketReplication>()).await;
+    for (key, bucket, waits) in
+        [("copied/a", &bucket, true), ("other", &bucket, false), ("copied/b", &without, false)]
+    {
+        fixture.put(&without, key, b"body").await;
+        let object = fixture.object(&without, key).await.unwrap().record;
+        let found = fixture.store.job_state().awaits_copy(&bucket.record, key, &object).await.unwrap();
+        assert_eq!(found, waits, "{key}");
+    }
+}
+
+#[tokio::test]
+async fn an_object_with_the_key_of_the_probe_is_copied_but_the_probe_is_not() {
+    let fixture = Fixture::new(1, 1);
+    let forwards = "<SourceSelectionCriteria><ReplicaModifications><Status>Enabled</Status></ReplicaModifications>\
+                    </SourceSelectionCriteria>";
+    let (bucket, key) = (replicated(&fixture, forwards).await, name(crate::s3::replication::PROBE));
+    let probe = Original { version: VersionId::new(5, 0), ..original(5) };
+    for (original, count) in [(Some(probe), 0), (Some(original(6)), 1), (None, 2)] {
+        let new = NewObject { cause: request(Operation::PutObject, original), ..NewObject::default() };
+        fixture
+            .store
+            .objects()
+            .put_object(&bucket, &key, new, fixture.stage(b"").await, always)
+            .await
+            .unwrap();
+        assert_eq!(queued(&fixture, TARGET).await.len(), count);
+    }
+}
