@@ -303,3 +303,21 @@ async fn a_search_finds_any_part_of_a_name_in_any_form() {
         assert_eq!(column(&ada.call("POST", "search", query).await["entries"], "key"), expected);
     }
 }
+
+#[actix_rt::test]
+async fn a_search_names_nothing_in_a_folder_that_the_caller_may_not_list() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    ada.put(&["plans/hidden/plan", "plans/hidden/plans/plan", "plans/plan"]).await;
+    let condition = json!({ "StringLike": { "s3:prefix": "plans/hidden/*" } });
+    let deny =
+        json!({ "Effect": "Deny", "Action": "s3:ListBucket", "Resource": "*", "Condition": condition });
+    let document = super::actors::policy(&[deny]);
+    let parameters = [("UserName", "ada"), ("PolicyName", "deny"), ("PolicyDocument", document.as_str())];
+    server.administer("PutUserPolicy", &parameters).await;
+    for within in [Value::Null, json!({ "bucket": ada.home, "folder": "" })] {
+        let found = ada.call("POST", "search", json!({ "text": "plan", "within": within })).await;
+        assert_eq!(column(&found["entries"], "key"), ["plans/", "plans/plan"]);
+        assert_eq!(found["total"], 2);
+    }
+}

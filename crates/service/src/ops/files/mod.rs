@@ -225,10 +225,9 @@ impl FileLayer<'_> {
     /// Returns whether a view of `top` and all below it may name a key: the caller may read the key, and list the folder that shows
     /// it. A view of one file needs no listing, because the recipient of a shared file has none.
     async fn may_know(&self, bucket: &OpenBucket, top: &str, key: &str) -> Result<bool, Error> {
-        let is_folder = key.ends_with('/');
-        let folder = if is_folder { key } else { names::split(key).0 };
         Ok(self.allows(bucket, FileAccess::Object(Operation::GetObject, key)).await?
-            && (key == top && !is_folder || self.allows(bucket, FileAccess::List(folder)).await?))
+            && (key == top && !key.ends_with('/')
+                || self.allows(bucket, FileAccess::List(names::listed_by(key))).await?))
     }
 
     async fn decide(

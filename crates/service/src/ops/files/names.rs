@@ -7,6 +7,11 @@ pub(super) fn split(key: &str) -> (&str, &str) {
     key.split_at(key.strip_suffix('/').unwrap_or(key).rfind('/').map_or(0, |slash| slash + 1))
 }
 
+/// Returns the folder that a caller must be allowed to list for a recursive view to name a key: that of a file, or the folder itself.
+pub(super) fn listed_by(key: &str) -> &str {
+    if key.ends_with('/') { key } else { split(key).0 }
+}
+
 /// Returns a name in lower case, in one Unicode form, and without the accents of Latin, Greek and Cyrillic letters.
 pub fn fold(name: &str) -> String {
     if name.is_ascii() {

@@ -118,30 +118,26 @@ impl Search {
             && (self.endings.is_empty() || self.endings.iter().any(|ending| name.ends_with(ending)))
     }
 
-    /// Examines an object, and those of its folders that the previous key is not in.
-    fn visit(&mut self, bucket: &str, (previous, key): (&str, &str), object: &records::Object) {
+    /// Examines an object, and those of its folders that the previous key is not in. Returns the keys that match.
+    fn visit<'k>(&mut self, (previous, key): (&str, &'k str), object: &records::Object) -> Vec<&'k str> {
         self.rows += 1;
+        let mut hits = Vec::new();
         if self.finds_folders {
             let folders = key.match_indices('/').map(|(slash, _)| &key[..=slash]);
-            for folder in folders.filter(|folder| !previous.starts_with(folder)) {
-                if self.matches(folder) {
-                    self.add(u64::MAX, (bucket, folder), None);
-                }
-            }
+            hits.extend(folders.filter(|folder| !previous.starts_with(folder) && self.matches(folder)));
         }
-        if !is_folder(key) && self.matches(key) {
-            let facts = FileFacts::of(object);
-            if self.dates.contains(&facts.date) {
-                self.add(
-                    if self.is_recent { facts.uploaded } else { facts.date }.as_millis(),
-                    (bucket, key),
-                    Some(object),
-                );
-            }
+        if !is_folder(key) && self.matches(key) && self.dates.contains(&FileFacts::of(object).date) {
+            hits.push(key);
         }
+        hits
     }
 
-    fn add(&mut self, time: u64, (bucket, key): (&str, &str), file: Option<&records::Object>) {
+    /// Adds a result of [`Self::visit`] for this object.
+    fn add(&mut self, (bucket, key): (&str, &str), object: &records::Object) {
+        let file = (!is_folder(key)).then_some(object);
+        let time = file
+            .map(FileFacts::of)
+            .map_or(u64::MAX, |facts| if self.is_recent { facts.uploaded } else { facts.date }.as_millis());
         self.total += 1;
         if time >= self.least {
             let author = file.and_then(|file| AuthorRole::Writer.read(file));
@@ -194,12 +190,14 @@ impl FileLayer<'_> {
             && self.allows(bucket, FileAccess::Object(Operation::GetObject, key)).await?
             && let Some(object) = self.store().objects().get(bucket.id(), &super::object_key(key)?).await?
         {
-            search.visit(bucket.name.as_str(), (parent, key), &object.record);
+            for hit in search.visit((parent, key), &object.record) {
+                search.add((bucket.name.as_str(), hit), &object.record);
+            }
         }
         Ok(())
     }
 
-    /// Searches all keys in `folder`. The folders of `known` are no results.
+    /// Searches all keys in `folder`, except in subfolders that the caller may not list. The folders of `known` are no results.
     async fn search_folder(
         &self,
         search: &mut Search,
@@ -207,11 +205,22 @@ impl FileLayer<'_> {
         (known, folder): (&str, &str),
     ) -> Result<(), Error> {
         let mut after: Option<String> = None;
+        // Neighbouring results are mostly in one folder.
+        let mut decided: Option<(String, bool)> = None;
         while search.rows < ROWS_MAX {
             let rows = self.store().current_objects((bucket.id(), folder), after.as_deref(), ROWS).await?;
             let has_more = rows.len() == ROWS;
             for (key, object) in rows {
-                search.visit(bucket.name.as_str(), (after.as_deref().unwrap_or(known), &key), &object.record);
+                for hit in search.visit((after.as_deref().unwrap_or(known), &key), &object.record) {
+                    let listed = names::listed_by(hit);
+                    if decided.as_ref().is_none_or(|(last, _)| last != listed) {
+                        let is_allowed = self.allows(bucket, FileAccess::List(listed)).await?;
+                        decided = Some((listed.to_owned(), is_allowed));
+                    }
+                    if matches!(decided, Some((_, true))) {
+                        search.add((bucket.name.as_str(), hit), &object.record);
+                    }
+                }
                 after = Some(key);
             }
             if !has_more {
