@@ -220,6 +220,9 @@ def identities(day: Day) -> None:
     day.ask("DELETE", "/photos", {"policy": ""})
     day.place.type("holdall user delete application --force")
     equal(day.record.connect().request("GET", "/photos/copy")[0], 403, "the deleted key")
+    true("remove `exported`" in day.place.type("\n".join(day.commands), code=1), "the way out")
+    equal(day.record.connect().request("GET", "/photos/copy")[0], 403, "the key of the recreated user")
+    day.place.type("sed -i '/^exported = /d' $EXPORT/setup.toml")
     day.type()
     day.record.compare()
     day.expect_settings()
@@ -310,7 +313,7 @@ def failback(day: Day) -> None:
 def lost_master_key(day: Day) -> None:
     day.place.server.stop()
     day.place.server.settings["HOLDALL_MASTER_KEY"] = "a0" * 32
-    listed = day.place.type(day.commands[0], "no", code=2)
+    listed = day.place.type(day.commands[0], "no", code=1)
     true("photos/2026/secret" in listed and day.key[0] in listed, f"the list has the object and the key: {listed}")
     day.type("give up")
     day.place.server.start()

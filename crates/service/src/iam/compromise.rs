@@ -3,6 +3,9 @@
 //! A file can have any secret that the user ever had, and the server knows only the last ones. So there are two guards:
 //! - No file brings back a secret that the user had at the revocation, under any name.
 //! - A file gives the user's name another secret only if its entry has the time of the last revocation.
+//!
+//! An export also brings back no secret that was deleted since, alone or with its user, until the operator removes `exported` from
+//! its entry. Files that people write have no such field, and create whatever they declare.
 
 use zeroize::Zeroizing;
 
@@ -29,13 +32,28 @@ pub(crate) enum FileSecret<'a> {
 }
 
 impl FileSecret<'_> {
-    fn row(self, service: &IamService) -> RowKey {
-        let text = Zeroizing::new(match self {
+    fn text(self) -> Zeroizing<String> {
+        Zeroizing::new(match self {
             Self::Key { id, secret } => format!("{id}\n{}", secret.expose()),
             Self::PasswordHash(hash) => hash.to_owned(),
-        });
-        identity_keys::compromised_secret(service.root.master_key.fingerprint(&text))
+        })
     }
+
+    fn row(self, service: &IamService) -> RowKey {
+        identity_keys::compromised_secret(service.root.master_key.fingerprint(&self.text()))
+    }
+}
+
+/// Returns a digest of a user under one name. It differs for a namesake, and in another deployment.
+fn holder_digest(service: &IamService, user_id: &str, name: &str) -> u64 {
+    service.root.master_key.fingerprint(&format!("user {user_id} {}", name.to_ascii_lowercase()))
+}
+
+/// Keeps the exports of a user who is deleted or renamed from giving its secrets to the next user with that name.
+pub(super) fn record_former_name(transaction: &mut IamTransaction<'_>, user_id: &str, name: &str) {
+    let service = transaction.call.service;
+    let row = identity_keys::compromised_secret(holder_digest(service, user_id, name));
+    transaction.put_row(row, &Compromise(service.clock.now()));
 }
 
 /// Records that an intruder may know the secrets of a user. A secret that cannot be decrypted does not stop the revocation.
@@ -96,16 +114,45 @@ impl IamService {
             .map(|Compromise(at)| date::iso(at)))
     }
 
+    /// Returns the value of `exported`: the digest of the user, a hyphen, and a digest of its secret.
+    pub(super) async fn export_digest(
+        &self,
+        secret: FileSecret<'_>,
+        account: AccountId,
+        user: &str,
+    ) -> Result<Option<String>, Error> {
+        Ok(self.entity::<User>(account, user).await?.map(|user| {
+            let text = Zeroizing::new(format!("{}\n{}", user.id, *secret.text()));
+            let holder = holder_digest(self, &user.id, &user.name);
+            format!("{holder:016x}-{:016x}", self.root.master_key.fingerprint(&text))
+        }))
+    }
+
     /// Returns the reason why an entry of a file must not give a secret to a user, with the remedy.
     pub(crate) async fn objection_to(
         &self,
         secret: FileSecret<'_>,
         account: AccountId,
         user: &str,
-        renewed_after: Option<&str>,
+        (renewed_after, exported): (Option<&str>, Option<&str>),
     ) -> Result<Option<String>, Error> {
         if self.record::<Compromise>(&secret.row(self)).await?.is_some() {
             return Ok(Some("this secret was revoked; replace it".to_owned()));
+        }
+        if let Some(exported) = exported {
+            let remedy = "to bring it back, remove `exported` from its entry";
+            if self.export_digest(secret, account, user).await?.as_deref() == Some(exported) {
+                return Ok(Some(format!("this secret was deleted or replaced after the export; {remedy}")));
+            }
+            let holder =
+                exported.split_once('-').and_then(|(holder, _)| u64::from_str_radix(holder, 16).ok());
+            if let Some(row) = holder.map(identity_keys::compromised_secret)
+                && self.record::<Compromise>(&row).await?.is_some()
+            {
+                return Ok(Some(format!(
+                    "this secret belonged to {user}, who was deleted or renamed; {remedy}"
+                )));
+            }
         }
         let unknown =
             self.revocation_time(account, user).await?.filter(|at| Some(at.as_str()) != renewed_after);

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use serde::Serialize;
 use zeroize::Zeroizing;
 
+use super::compromise::FileSecret;
 use super::login;
 use super::login_profile::new_password;
 use super::password_hasher::purpose;
@@ -194,7 +195,10 @@ impl IamService {
                     .master_key
                     .open(&password.hash, &purpose(&user.id))
                     .map_err(|_| Error::new(ErrorCode::InternalError))?;
-                entry.password_hash = Some(Zeroizing::new(String::from_utf8_lossy(&hash).into_owned()));
+                let hash = Zeroizing::new(String::from_utf8_lossy(&hash).into_owned());
+                entry.exported =
+                    self.export_digest(FileSecret::PasswordHash(&hash), account.id, &entry.name).await?;
+                entry.password_hash = Some(hash);
                 entry.renewed_after = self.revocation_time(account.id, &entry.name).await?;
                 entry.must_change_password = password.must_change.then_some(true);
             }
@@ -235,16 +239,17 @@ impl IamService {
                          revoke the keys that it created",
                     );
                 }
-                let mut entry = Key::exported(
-                    (id.to_owned(), account.name.clone()),
-                    self.decrypt_secret(id, &key.secret)?.expose(),
-                );
+                let secret = self.decrypt_secret(id, &key.secret)?;
+                let mut entry = Key::exported((id.to_owned(), account.name.clone()), secret.expose());
                 entry.user = if let AccessKeyOwner::User(name) = key.holder { Some(name) } else { None };
                 (entry.policy, entry.active) =
                     (key.policies.into_iter().next(), (!key.is_active).then_some(false));
                 entry.renewed_after =
                     self.revocation_time(account.id, entry.user.as_deref().unwrap_or_default()).await?;
-                entry.exported = self.export_digest(account.id, &entry).await?;
+                if let Some(user) = &entry.user {
+                    entry.exported =
+                        self.export_digest(FileSecret::Key { id, secret: &secret }, account.id, user).await?;
+                }
                 entry.expires = key.expires.map(date::iso);
                 (entry.name, entry.description) = (key.name, key.description);
                 export.setup.keys.push(entry);

@@ -1,14 +1,10 @@
 //! Remembers which secret a setup file has given to an access key, so that the file does not bring back a revoked key.
 
-use zeroize::Zeroizing;
-
 use super::Error;
-use super::IamService;
 use super::access_key::TargetUser;
 use super::compromise::FileSecret;
 use super::context::IamContext;
 use crate::auth::Secret;
-use crate::base::AccountId;
 use crate::config::setup;
 use crate::store::RowKey;
 use crate::store::identity_keys;
@@ -25,23 +21,8 @@ pub(crate) struct SetupKey<'a> {
     pub(crate) secret: &'a Secret,
 }
 
-impl IamService {
-    /// Returns a digest of the secret of an entry and of the unique id of its user. It differs for a user who was created again.
-    pub(super) async fn export_digest(
-        &self,
-        account: AccountId,
-        entry: &setup::Key,
-    ) -> Result<Option<String>, Error> {
-        let Some(name) = &entry.user else { return Ok(None) };
-        Ok(self.entity::<User>(account, name).await?.map(|user| {
-            let text = Zeroizing::new(format!("{}\n{}\n{}", user.id, entry.access_key, *entry.secret_key));
-            format!("{:016x}", self.root.master_key.fingerprint(&text))
-        }))
-    }
-}
-
 impl SetupKey<'_> {
-    /// Returns the reason why a file must not set this secret: its user was revoked, or a
+    /// Returns the reason why a file must not set this secret: its user was revoked, or deleted after an export, or a
     /// setup file has applied it or an export has read it before, and the key was deleted or got another secret since.
     pub(crate) async fn objection(
         &self,
@@ -57,16 +38,12 @@ impl SetupKey<'_> {
         if service.record::<ImportOrigin>(&self.row()).await? == Some(self.origin(call).await?) {
             return Ok(Some("this secret was revoked; give the key a new one".to_owned()));
         }
-        if entry.exported.is_some() && entry.exported == service.export_digest(call.account, entry).await? {
-            let remedy = "to bring it back, remove `exported` from its entry";
-            return Ok(Some(format!("this secret was deleted or replaced after the export; {remedy}")));
-        }
         service
             .objection_to(
                 FileSecret::Key { id, secret },
                 call.account,
                 owner.row_name(),
-                entry.renewed_after.as_deref(),
+                (entry.renewed_after.as_deref(), entry.exported.as_deref()),
             )
             .await
     }
@@ -104,7 +81,7 @@ impl SetupKey<'_> {
         identity_keys::import_origin("setup-key", self.id)
     }
 
-    /// Returns the record of the key. It names the owner by its unique id, so a file restores a deleted user with its keys.
+    /// Returns the record of the key. It names the owner by its unique id, so it does not apply to a user who is created again.
     async fn origin(&self, call: &IamContext<'_>) -> Result<ImportOrigin, Error> {
         let (service, account) = (call.service, call.account);
         let owner = match self.owner {

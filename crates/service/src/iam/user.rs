@@ -4,6 +4,7 @@ use super::Error;
 use super::access_key;
 use super::attachment;
 use super::boundary;
+use super::compromise;
 use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::entity::Entity;
@@ -157,6 +158,7 @@ pub async fn update(
             if !new.eq_ignore_ascii_case(&old) {
                 transaction.require_absent::<User>(new).await?;
                 transaction.delete(User::KEY(call.account, &old));
+                compromise::record_former_name(transaction, &user.id, &old);
                 attachment::rename(transaction, &user, &old, new).await?;
                 rename_in_groups(transaction, &user, &old).await?;
                 access_key::rename(transaction, &old, new).await?;
@@ -232,6 +234,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
         transaction.delete(identity_keys::share_names(account, &user.id));
         transaction.delete(identity_keys::team_names(account, &user.id));
         transaction.delete(User::KEY(account, name));
+        compromise::record_former_name(transaction, &user.id, &user.name);
         Ok(links)
     });
     // The user is gone, so the call could not be repeated after an error.

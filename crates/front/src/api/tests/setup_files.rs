@@ -132,7 +132,8 @@ async fn only_an_export_from_after_a_compromise_restores_the_password_of_a_delet
     server.end_compromise("ann").await;
     server.administer("UpdateLoginProfile", &[("UserName", "ann"), ("Password", "Renewed-pass2")]).await;
     let after = server.exported().await;
-    for (file, password, works) in [(before, PASSWORD, false), (after, "Renewed-pass2", true)] {
+    for (mut file, password, works) in [(before, PASSWORD, false), (after, "Renewed-pass2", true)] {
+        file["user"][0]["exported"] = Value::Null;
         server.remove_person("ann").await;
         let changes = server.apply(file).await.unwrap();
         assert_eq!(server.password_session("ann", password).await.is_some(), works, "{changes:?}");
@@ -264,7 +265,7 @@ async fn only_a_new_secret_enables_a_disabled_key() {
 }
 
 #[actix_rt::test]
-async fn an_export_restores_a_deleted_key_only_on_request_or_with_its_deleted_user() {
+async fn an_export_restores_a_deleted_key_only_on_request() {
     let server = Server::with_file().await;
     for (name, deletes_user) in [("ann", false), ("bob", true)] {
         server.apply(reader(name, &Value::Null)).await.unwrap();
@@ -277,11 +278,43 @@ async fn an_export_restores_a_deleted_key_only_on_request_or_with_its_deleted_us
         let changes = server.apply(file.clone()).await.unwrap();
         assert!(changes.iter().any(|change| setup::is_refusal(change)), "{changes:?}");
         assert!(!server.reads(&caller(&id, &secret, None)).await);
-        match deletes_user {
-            true => server.remove_person(name).await,
-            false => file["key"][0]["exported"] = Value::Null,
+        if deletes_user {
+            server.remove_person(name).await;
+            // The second run finds the user that the first one has created.
+            for _ in 0..2 {
+                let changes = server.apply(file.clone()).await.unwrap();
+                assert!(changes.iter().any(|change| setup::is_refusal(change)), "{changes:?}");
+                assert!(!server.reads(&caller(&id, &secret, None)).await);
+            }
         }
+        file["key"][0]["exported"] = Value::Null;
         server.apply(file).await.unwrap();
         assert!(server.reads(&caller(&id, &secret, None)).await, "{name}");
+    }
+}
+
+#[actix_rt::test]
+async fn an_export_restores_a_deleted_password_only_on_request_or_in_another_deployment() {
+    for change in ["DeleteLoginProfile", "DeleteUser", "UpdateUser"] {
+        let (server, other) = (Server::new(), Server::new());
+        server.join(&json!({ "home": false, "name": "Ann" }), "Ann").await;
+        let mut file = json!({ "user": server.exported().await["user"] });
+        assert_eq!(server.apply(file.clone()).await.unwrap(), [""; 0]);
+        match change {
+            "DeleteUser" => server.remove_person("ann").await,
+            "UpdateUser" => {
+                drop(server.administer(change, &[("UserName", "ann"), ("NewUserName", "bea")]).await)
+            }
+            _ => drop(server.administer(change, &[("UserName", "ann")]).await),
+        }
+        let changes = server.apply(file.clone()).await.unwrap();
+        let is_refusal = |line: &String| setup::is_refusal(line) && line.contains("remove `exported`");
+        assert!(changes.iter().any(is_refusal), "{change}: {changes:?}");
+        assert!(server.password_session("Ann", PASSWORD).await.is_none(), "{change}");
+        other.apply(file.clone()).await.unwrap();
+        assert!(other.password_session("Ann", PASSWORD).await.is_some(), "{change}");
+        file["user"][0]["exported"] = Value::Null;
+        server.apply(file).await.unwrap();
+        assert!(server.password_session("Ann", PASSWORD).await.is_some(), "{change}");
     }
 }

@@ -174,7 +174,12 @@ impl SetupRun<'_> {
             && let Some(reason) = self
                 .service
                 .iam()
-                .objection_to(FileSecret::PasswordHash(hash), account, name, wanted.renewed_after.as_deref())
+                .objection_to(
+                    FileSecret::PasswordHash(hash),
+                    account,
+                    name,
+                    (wanted.renewed_after.as_deref(), wanted.exported.as_deref()),
+                )
                 .await?
         {
             wanted.password_hash = None;
