@@ -274,13 +274,29 @@ fn evaluate_documents<'a>(
             PolicyResult::ExplicitDeny(statement) => {
                 return SourceResult::ExplicitDeny(Reason::statement(source(index + 1), statement));
             }
-            PolicyResult::Allowed(statement) if matches!(result, SourceResult::ImplicitDeny(_)) => {
+            PolicyResult::Allowed(statement)
+                if matches!(result, SourceResult::ImplicitDeny(_))
+                    && lender_is_allowed(document, context) =>
+            {
                 result = SourceResult::Allow(Reason::statement(source(index + 1), statement));
             }
             PolicyResult::Allowed(_) | PolicyResult::NoMatch => {}
         }
     }
     result
+}
+
+/// Returns whether the user whose permissions a document passes on could make the request, if there is such a user.
+fn lender_is_allowed(document: &PolicyDocument, context: &EvaluationContext<'_>) -> bool {
+    let Some((identity, permissions)) = document.lender() else { return true };
+    let request = AccessRequest {
+        identity,
+        permissions,
+        permission: context.permission.clone(),
+        resource_policies: context.resource_policies.cloned(),
+        conditions: context.conditions,
+    };
+    evaluate_within_limit(&request, context.operation).is_some_and(|decision| decision.is_allowed)
 }
 
 /// Actions on the bucket policy that the root user of the bucket owner's account can always use, even if the

@@ -18,6 +18,7 @@ pub(crate) const STEPS_MAX: usize = 1_000_000;
 /// An access request as statements read it.
 pub(super) struct EvaluationContext<'a> {
     pub identity: &'a Identity,
+    pub permission: &'a RequiredPermission<'a>,
     pub resource_policies: Option<&'a ResourcePolicies<'a>>,
     pub conditions: &'a ConditionContext<'a>,
     /// Action in lower case.
@@ -40,6 +41,7 @@ impl<'a> EvaluationContext<'a> {
     pub fn new(request: &'a AccessRequest<'a>, (action, resource): &'a (String, Cow<'a, str>)) -> Self {
         Self {
             identity: request.identity,
+            permission: &request.permission,
             resource_policies: request.resource_policies.as_ref(),
             conditions: request.conditions,
             action,

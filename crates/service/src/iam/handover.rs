@@ -43,7 +43,7 @@ pub const ACTION: &str = "holdall:HandOverFiles";
 const HOMES_MAX: usize = 100;
 
 /// Returns the id of the share through which a user owns a home. Without a bucket, it is the prefix of all such ids.
-fn ownership_id(account: AccountId, user_id: &str, bucket: &str) -> String {
+pub(super) fn ownership_id(account: AccountId, user_id: &str, bucket: &str) -> String {
     format!("{account}/{user_id}/owner-{bucket}")
 }
 

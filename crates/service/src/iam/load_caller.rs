@@ -98,6 +98,9 @@ impl LoadedCaller {
     }
 }
 
+/// The owner of a share, with its own policies.
+pub(super) type Lender = Arc<(Identity, PrincipalPolicies)>;
+
 /// Parsed policies, and the size of their texts in bytes.
 #[derive(Default)]
 pub(super) struct PolicySet {
@@ -121,11 +124,16 @@ impl PolicySet {
             self.bytes += home_policy::WEIGHT_BYTES;
             return Ok(());
         }
+        self.add_lent(text, None)
+    }
+
+    /// Like [`Self::add`], for a policy that allows only what its lender may do.
+    pub(super) fn add_lent(&mut self, text: &str, lender: Option<Lender>) -> Result<(), Error> {
         let document = PolicyDocument::parse(text, PolicyType::Identity).map_err(|error| {
             tracing::error!(%error, "a stored policy cannot be read");
             Error::new(ErrorCode::InternalError)
         })?;
-        self.documents.push(Arc::new(document));
+        self.documents.push(Arc::new(document.lent_by(lender)));
         self.bytes += text.len() as u64;
         Ok(())
     }
@@ -189,21 +197,32 @@ impl IamService {
     ) -> Result<Option<LoadedCaller>, Error> {
         let row = self.record::<records::User>(&identity_keys::user(account, name)).await?;
         let Some(user) = row.filter(|user| !user.is_disabled) else { return Ok(None) };
+        let (groups, mut shares) = (self.memberships(account, &user).await?, PolicySet::default());
+        self.add_shares(account, &user.id, &mut shares).await?;
+        for group in groups.iter().filter(|group| !group.is_disabled) {
+            self.add_shares(account, &group.id, &mut shares).await?;
+        }
+        self.complete_user((account, canonical_id), user, &groups, shares).await
+    }
+
+    /// Loads the policies of a user and of its groups, and adds those of these shares.
+    pub(super) async fn complete_user(
+        &self,
+        (account, canonical_id): (AccountId, Arc<str>),
+        user: records::User,
+        groups: &[records::Group],
+        shares: PolicySet,
+    ) -> Result<Option<LoadedCaller>, Error> {
         let mut policies = PolicySet::default();
         self.add_policies(account, &user.policies, &mut policies).await?;
-        self.add_shares(account, &user.id, &mut policies).await?;
         let mut is_in_disabled_group = false;
-        for group in self.memberships(account, &user).await? {
-            self.add_policies(account, &self.policies_in_force(account, &group).await?, &mut policies)
-                .await?;
-            match group.is_disabled {
-                true => {
-                    is_in_disabled_group |=
-                        user.groups.iter().any(|name| name.eq_ignore_ascii_case(&group.name))
-                }
-                false => self.add_shares(account, &group.id, &mut policies).await?,
-            }
+        for group in groups {
+            self.add_policies(account, &self.policies_in_force(account, group).await?, &mut policies).await?;
+            is_in_disabled_group |=
+                group.is_disabled && user.groups.iter().any(|name| name.eq_ignore_ascii_case(&group.name));
         }
+        policies.documents.extend(shares.documents);
+        policies.bytes += shares.bytes;
         // On MinIO, the member of a disabled group also loses its other policies.
         if is_in_disabled_group && policies.documents.iter().any(|document| document.is_minio()) {
             policies = PolicySet::default();

@@ -4,9 +4,10 @@
 //! boundary or a session policy limits them like any other permission. `ops::files` decides who may share.
 //!
 //! A share is checked whenever its recipient is loaded: it gives nothing while its owner is disabled, or after the access key
-//! that has made it has ended.
+//! that has made it has ended. Its policy allows only the requests that the owner could make too.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use serde_json::Value;
 use serde_json::json;
@@ -14,10 +15,13 @@ use serde_json::json;
 use super::Error;
 use super::IamService;
 use super::RequestContext;
+use super::caller_cache::CALLER_BYTES;
 use super::document::limit_exceeded;
+use super::handover::ownership_id;
 use super::home_policy;
 use super::id;
 use super::lineage::InheritedLimits;
+use super::load_caller::Lender;
 use super::load_caller::PolicySet;
 use super::name::Name;
 use super::share_link::VISITOR_KEY;
@@ -29,6 +33,7 @@ use crate::base::AccountId;
 use crate::base::BucketId;
 use crate::base::Caller;
 use crate::base::CredentialSource;
+use crate::base::Identity;
 use crate::base::Lineage;
 use crate::base::Principal;
 use crate::base::Timestamp;
@@ -65,6 +70,14 @@ struct ActiveShare {
     share: FileShare,
     /// Expiry date of the access key that has made it.
     expires: Option<Timestamp>,
+}
+
+/// A policy for shares of one owner.
+pub(super) struct SharePolicy {
+    pub(super) text: String,
+    pub(super) lender: Option<Lender>,
+    /// Weight of the lender in the cache of callers. It counts only for its first policy.
+    lender_bytes: u64,
 }
 
 /// Returns the policy that gives the access of these shares.
@@ -190,17 +203,60 @@ impl IamService {
         recipient: &str,
         policies: &mut PolicySet,
     ) -> Result<(), Error> {
-        self.share_policies(account, recipient).await?.iter().try_for_each(|text| policies.add(text))
+        for SharePolicy { text, lender, lender_bytes } in self.share_policies(account, recipient).await? {
+            policies.add_lent(&text, lender)?;
+            policies.bytes += lender_bytes;
+        }
+        Ok(())
     }
 
-    /// Returns the texts of these policies.
+    /// Returns these policies.
     pub(super) async fn share_policies(
         &self,
         account: AccountId,
         recipient: &str,
-    ) -> Result<Vec<String>, Error> {
-        // Each share can have a long key, and the size of a document is limited.
-        Ok(self.shares_for(account, recipient).await?.chunks(6).map(policy).collect())
+    ) -> Result<Vec<SharePolicy>, Error> {
+        fn owner(active: &ActiveShare) -> Option<&(String, String)> {
+            active.share.owner.as_ref().filter(|_| !active.share.is_ownership())
+        }
+        let (mut shares, mut policies) = (self.shares_for(account, recipient).await?, Vec::new());
+        shares.sort_by(|one, other| owner(one).cmp(&owner(other)));
+        for of_owner in shares.chunk_by(|one, other| owner(one) == owner(other)) {
+            let user = match of_owner.first().and_then(owner) {
+                // Before format 14, a share kept the old name of a renamed owner. Such a share has no lender.
+                Some((name, id)) => self.entity::<User>(account, name).await?.filter(|user| user.id == *id),
+                None => None,
+            };
+            let (mut lender, mut bytes) = (None, 0);
+            if let Some(user) = user {
+                let Some(loaded) = Box::pin(self.load_lender(account, user)).await? else { continue };
+                (lender, bytes) = (Some(loaded.0), loaded.1);
+            }
+            // Each share can have a long key, and the size of a document is limited.
+            for chunk in of_owner.chunks(6) {
+                let lender_bytes = std::mem::take(&mut bytes);
+                policies.push(SharePolicy { text: policy(chunk), lender: lender.clone(), lender_bytes });
+            }
+        }
+        Ok(policies)
+    }
+
+    /// Loads the owner of shares, with its weight. It has the homes that were handed over to it, but none of the shares that it has
+    /// received, because those cannot be passed on.
+    async fn load_lender(&self, account: AccountId, user: User) -> Result<Option<(Lender, u64)>, Error> {
+        let Some(canonical_id) = self.canonical_id(account).await? else { return Ok(None) };
+        let (mut owned, mut homes) = (Vec::new(), PolicySet::default());
+        let add = |_: &RowKey, share: FileShare| {
+            owned.push(ActiveShare { id: String::new(), share, expires: None })
+        };
+        self.for_each_row(file_keys::share(&ownership_id(account, &user.id, "")), add).await?;
+        owned.chunks(6).try_for_each(|chunk| homes.add(&policy(chunk)))?;
+        let groups = self.memberships(account, &user).await?;
+        let loaded = self.complete_user((account, canonical_id), user, &groups, homes).await?;
+        Ok(loaded.map(|loaded| {
+            let identity = Identity::Authenticated(Arc::new(loaded.caller));
+            (Arc::new((identity, loaded.policies)), CALLER_BYTES + loaded.policy_bytes)
+        }))
     }
 
     /// Returns all rows of the shares of a user or group, with their ids.

@@ -12,6 +12,7 @@ use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::entity::Entity;
 use super::entity::HasPolicies;
+use super::load_caller::Lender;
 use super::name::Name;
 use super::page::Page;
 use super::page::Paging;
@@ -85,6 +86,7 @@ struct SourcePolicy {
     name: String,
     kind: &'static str,
     text: String,
+    lender: Option<Lender>,
 }
 
 /// Everything that does not depend on the action and the resource.
@@ -127,13 +129,17 @@ impl Simulation {
             name: format!("PolicyInputList.{}", index + 1),
             kind: "none",
             text: text.clone(),
+            lender: None,
         };
         policies.extend(input.policies.iter().enumerate().map(given));
         if let Some(text) = &input.boundary {
             let name = "PermissionsBoundaryPolicyInputList.1".to_owned();
-            boundary = Some(SourcePolicy { name, kind: "none", text: text.clone() });
+            boundary = Some(SourcePolicy { name, kind: "none", text: text.clone(), lender: None });
         }
-        let parse_source = |policy: &SourcePolicy| parse(&policy.text, PolicyType::Identity).map(Arc::new);
+        let parse_source = |policy: &SourcePolicy| {
+            parse(&policy.text, PolicyType::Identity)
+                .map(|document| Arc::new(document.lent_by(policy.lender.clone())))
+        };
         let permissions = PrincipalPolicies {
             identity_policies: policies.iter().map(parse_source).collect::<Result<_, _>>()?,
             boundary: boundary.as_ref().map(parse_source).transpose()?,
@@ -195,11 +201,11 @@ impl Simulation {
         let Reason::Statement { source, number, .. } = reason else { return None };
         let (name, kind, text) = match source {
             PolicySource::Identity(policy) => {
-                let SourcePolicy { name, kind, text } = self.policies.get(policy.checked_sub(1)?)?;
+                let SourcePolicy { name, kind, text, .. } = self.policies.get(policy.checked_sub(1)?)?;
                 (name.as_str(), *kind, text)
             }
             PolicySource::Boundary => {
-                let SourcePolicy { name, kind, text } = self.boundary.as_ref()?;
+                let SourcePolicy { name, kind, text, .. } = self.boundary.as_ref()?;
                 (name.as_str(), *kind, text)
             }
             PolicySource::Resource => ("ResourcePolicy", "resource", &self.resource_policy.as_ref()?.0),
@@ -316,7 +322,7 @@ async fn add<E: HasPolicies>(
     let owner = entity.info().name;
     for (name, text) in &entity.policies().inline {
         let name = format!("{}_{owner}_{name}", E::KIND);
-        policies.push(SourcePolicy { name, kind: E::KIND, text: text.clone() });
+        policies.push(SourcePolicy { name, kind: E::KIND, text: text.clone(), lender: None });
     }
     for arn in &entity.policies().attached {
         policies.extend(managed(service, account, arn).await?);
@@ -326,10 +332,15 @@ async fn add<E: HasPolicies>(
 
 /// Returns the policies for the shares and team folders of the entity with this unique id.
 async fn shares<E: Entity>(call: &IamContext<'_>, id: &str) -> Result<Vec<SourcePolicy>, Error> {
-    let texts = call.service.share_policies(call.account, id).await?;
-    Ok(texts
+    let policies = call.service.share_policies(call.account, id).await?;
+    Ok(policies
         .into_iter()
-        .map(|text| SourcePolicy { name: "Shares".to_owned(), kind: E::KIND, text })
+        .map(|policy| SourcePolicy {
+            name: "Shares".to_owned(),
+            kind: E::KIND,
+            text: policy.text,
+            lender: policy.lender,
+        })
         .collect())
 }
 
@@ -337,5 +348,5 @@ async fn managed(service: &IamService, account: AccountId, arn: &str) -> Result<
     let kind = if arn.starts_with("arn:aws:iam::aws:") { "aws-managed" } else { "user-managed" };
     let name = arn.rsplit('/').next().unwrap_or(arn).to_owned();
     let text = service.managed_policy(account, arn).await?;
-    Ok(text.map(|text| SourcePolicy { name, kind, text }))
+    Ok(text.map(|text| SourcePolicy { name, kind, text, lender: None }))
 }

@@ -23,7 +23,9 @@ use minio::MinioPolicy;
 use resource::Resources;
 
 use super::EvaluationContext;
+use super::PrincipalPolicies;
 use super::condition::ConditionKey;
+use crate::base::Identity;
 use crate::s3::name::BucketName;
 
 pub(super) use error::PolicyError;
@@ -43,6 +45,8 @@ pub struct PolicyDocument {
     uses_existing_tags: bool,
     uses_resource_account: bool,
     uses_grants: bool,
+    /// The user whose permissions the document passes on.
+    lender: Option<Arc<(Identity, PrincipalPolicies)>>,
 }
 
 /// Type of a policy document. It determines which elements are required and which are forbidden.
@@ -137,6 +141,7 @@ impl PolicyDocument {
             uses_existing_tags,
             uses_resource_account,
             uses_grants,
+            lender: None,
         })
     }
 
@@ -150,6 +155,7 @@ impl PolicyDocument {
             uses_existing_tags,
             uses_resource_account: false,
             uses_grants: false,
+            lender: None,
         }
     }
 
@@ -165,6 +171,24 @@ impl PolicyDocument {
             Arc::make_mut(first).resources = Some(Resources::of_bucket(bucket));
         }
         document
+    }
+
+    /// Limits an identity-based policy to the requests that another user could also make.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn lent_by(mut self, lender: Option<Arc<(Identity, PrincipalPolicies)>>) -> Self {
+        if let Some((_, policies)) = lender.as_deref() {
+            for policy in policies.identity_policies.iter().chain(&policies.boundary) {
+                self.uses_existing_tags |= policy.uses_existing_tags;
+                self.uses_resource_account |= policy.uses_resource_account;
+                self.uses_grants |= policy.uses_grants;
+            }
+        }
+        Self { lender, ..self }
+    }
+
+    pub(super) fn lender(&self) -> Option<&(Identity, PrincipalPolicies)> {
+        self.lender.as_deref()
     }
 
     /// Returns whether the document has the meaning that MinIO gives it.

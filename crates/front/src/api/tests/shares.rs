@@ -5,11 +5,16 @@ use serde_json::Value;
 use serde_json::json;
 
 use super::Server;
+use super::actors::policy;
+use super::actors::statement;
 use super::files::Person;
 use super::files::column;
 use super::files::path_of;
 use super::sharing::field;
 use super::sharing::root;
+use crate::iam::IamContext;
+use crate::iam::Name;
+use crate::iam::handover;
 
 #[actix_rt::test]
 async fn a_link_follows_its_file_and_ends_with_it() {
@@ -76,6 +81,68 @@ async fn a_share_follows_its_folder_and_ends_with_it() {
     ada.call("POST", "delete", json!({ "keys": ["done/"] })).await;
     ada.put(&["done/a"]).await;
     assert_eq!((shared().await.len(), bob.s3("GET", (&ada.home, "done/a"), "").await.0), (0, 403));
+}
+
+#[actix_rt::test]
+async fn a_share_gives_only_what_its_owner_may_do_now() {
+    let server = Server::new();
+    let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    let eve = server.registered("eve", 1000).await;
+    for owner in [&ada, &eve] {
+        owner.put(&["work/a", "work/b", "work/c"]).await;
+        owner.call("PUT", "shares", json!({ "key": "work/", "name": "bob", "access": "change" })).await;
+    }
+    let status = async |method: &str, key: &str| bob.s3(method, (&ada.home, key), "").await.0;
+    let arn = |key: &str| format!("arn:aws:s3:::{}/{key}", ada.home);
+    assert_eq!([status("GET", "work/a").await, status("PUT", "work/new").await], [200, 200]);
+
+    let tag = [("x-amz-tagging", "secret=yes")];
+    assert_eq!(server.send("PUT", &path_of((&ada.home, "work/c")), &tag, b"c").await.status, 200);
+    let mut tagged = statement("Deny", "s3:GetObject", "*");
+    tagged["Condition"] = json!({ "StringEquals": { "s3:ExistingObjectTag/secret": "yes" } });
+    let denial = policy(&[
+        statement("Deny", "s3:GetObject", &arn("work/a")),
+        statement("Deny", "s3:PutObject", "*"),
+        tagged,
+    ]);
+    let limits = [("UserName", "ada"), ("PolicyName", "limits"), ("PolicyDocument", denial.as_str())];
+    server.administer("PutUserPolicy", &limits).await;
+    for (method, key, expected) in
+        [("GET", "work/a", 403), ("GET", "work/b", 200), ("GET", "work/c", 403), ("PUT", "work/new", 403)]
+    {
+        assert_eq!(status(method, key).await, expected, "{method} {key}");
+    }
+    let form = format!(
+        "Action=SimulatePrincipalPolicy&PolicySourceArn=arn:aws:iam::000000000000:user/bob\
+        &ActionNames.member.1=s3:GetObject&ResourceArns.member.1={}",
+        arn("work/a")
+    );
+    assert_eq!(field(&server.call("iam", &form).await, "EvalDecision"), "implicitDeny");
+    server.administer("DeleteUserPolicy", &limits[..2]).await;
+    assert_eq!(status("GET", "work/a").await, 200, "the share returns with the permission");
+
+    server.administer("DeleteUserPolicy", &[("UserName", "ada"), ("PolicyName", "home")]).await;
+    assert_eq!(status("GET", "work/b").await, 403);
+    assert_eq!(bob.try_call("POST", "list", json!({ "bucket": ada.home, "folder": "work/" })).await.0, 403);
+    assert_eq!(bob.s3("GET", (&eve.home, "work/b"), "").await.0, 200, "the share of another owner");
+}
+
+#[actix_rt::test]
+async fn a_share_in_a_home_that_was_handed_over_has_the_permissions_of_the_heir() {
+    let server = Server::new();
+    let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    server.registered("eve", 1000).await;
+    ada.put(&["work/a"]).await;
+    ada.call("PUT", "shares", json!({ "key": "work/", "name": "bob", "access": "read" })).await;
+    let operator = server.service.operator("HandOver", None);
+    let call = IamContext::new(server.service.iam(), &operator, handover::ACTION).unwrap();
+    let [from, to] = ["ada", "eve"].map(|name| Name::new(name, Name::SHORT).unwrap());
+    Box::pin(handover::hand_over(&call, &from, &to)).await.unwrap();
+    assert_eq!(bob.s3("GET", (&ada.home, "work/a"), "").await.0, 200);
+    let denial = policy(&[statement("Deny", "s3:GetObject", "*")]);
+    let limits = [("UserName", "eve"), ("PolicyName", "limits"), ("PolicyDocument", denial.as_str())];
+    server.administer("PutUserPolicy", &limits).await;
+    assert_eq!(bob.s3("GET", (&ada.home, "work/a"), "").await.0, 403);
 }
 
 #[actix_rt::test]
