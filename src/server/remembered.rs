@@ -22,10 +22,10 @@ const NAME: &str = "volumes.json";
 const DAMAGED: &str = "volumes.damaged";
 
 /// Name of the lock file, which the server holds while it changes the list.
-const LOCK: &str = "volumes.lock";
+pub(super) const LOCK: &str = "volumes.lock";
 
 /// Maximum number of volumes in the file. The oldest ones are dropped.
-const VOLUMES_MAX: usize = 1000;
+pub(super) const VOLUMES_MAX: usize = 1000;
 
 /// Number of attempts to get the lock.
 const LOCK_ATTEMPTS: usize = 100;
@@ -101,7 +101,7 @@ fn update(disk: &dyn Disk, directory: &Path, used: &[RememberedVolume]) -> io::R
     replace_file(disk, &path, &serde_json::to_vec_pretty(&Document { volumes })?)
 }
 
-fn lock(disk: &dyn Disk, path: &Path) -> io::Result<FileLock> {
+pub(super) fn lock(disk: &dyn Disk, path: &Path) -> io::Result<FileLock> {
     for _ in 0..LOCK_ATTEMPTS {
         if let Some(lock) = disk.lock(path)? {
             return Ok(lock);

@@ -253,6 +253,34 @@ fn the_list_of_used_volumes_is_outside_the_volumes() {
 }
 
 #[test]
+fn only_a_rollback_of_the_volumes_changes_the_fingerprint_for_sync_clients() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut config = config(directory.path(), &["1"]);
+    config.storage.state_directories = vec![directory.path().join("state")];
+    // The first call for a user is a commit.
+    let run = |users: usize| {
+        let (running, _) = start_serving(&config).unwrap_or_else(|error| panic!("{error}"));
+        let (runtime, mut fingerprint) = (storage::runtime().unwrap(), String::new());
+        for user in (0..users).map(|number| number.to_string()) {
+            fingerprint =
+                runtime.block_on(running.store.folders().restore_fingerprint(&user, &[], true)).unwrap();
+        }
+        stop(running);
+        fingerprint
+    };
+    let (first, volume, snapshot) = (run(1), directory.path().join("1"), directory.path().join("snapshot"));
+    assert!(
+        std::process::Command::new("cp").arg("-a").args([&volume, &snapshot]).status().unwrap().success()
+    );
+    assert_eq!(run(20), first);
+    std::fs::remove_dir_all(&volume).unwrap();
+    std::fs::rename(&snapshot, &volume).unwrap();
+    let second = run(1);
+    assert_ne!(second, first);
+    assert_eq!(run(1), second);
+}
+
+#[test]
 fn two_servers_cannot_share_a_volume() {
     let directory = tempfile::tempdir().unwrap();
     let (running, _) =
