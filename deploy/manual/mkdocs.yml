@@ -1,9 +1,9 @@
-# The manual as a website; `make docs` builds it. hooks.py takes the navigation from docs/README.md.
+# The manual as a website; `make docs` builds it. site_hooks.py takes the navigation from docs/README.md.
 site_name: Holdall
 docs_dir: ../../docs
 # Pages stay readable from a folder. Only the search needs a web server.
 use_directory_urls: false
-hooks: [hooks.py]
+hooks: [site_hooks.py]
 extra_css: [manual.css]
 theme:
   name: readthedocs

@@ -24,7 +24,7 @@ class Manual(unittest.TestCase):
         for name, text in (PAGES | changes).items():
             (folder / "docs" / name).parent.mkdir(parents=True, exist_ok=True)
             (folder / "docs" / name).write_text(text)
-        (folder / "mkdocs.yml").write_text(f"INHERIT: {HERE}/mkdocs.yml\ndocs_dir: docs\nhooks: [{HERE}/hooks.py]\n")
+        (folder / "mkdocs.yml").write_text(f"INHERIT: {HERE}/mkdocs.yml\ndocs_dir: docs\nhooks: [{HERE}/site_hooks.py]\n")
         result = subprocess.run([sys.executable, "-B", "-m", "mkdocs", "build", "--strict"], cwd=folder, check=False, text=True,
                                 capture_output=True, env=os.environ | {"HOLDALL_SOURCE_URL": source_url})
         return result, folder / "site"
