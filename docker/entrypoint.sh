@@ -3,7 +3,7 @@
 set -eu
 
 # Inside a container, 127.0.0.1 cannot be reached from outside.
-export HOLDALL_CONTAINER="${HOLDALL_CONTAINER:-true}"
+export HOLDALL_CONTAINER="${HOLDALL_CONTAINER:-${HOLDALL_DEFAULTS_CONTAINER:-true}}"
 # The home directory is a volume. The list of used volumes must be elsewhere.
 export STATE_DIRECTORY="${STATE_DIRECTORY:-/var/lib/holdall}"
 

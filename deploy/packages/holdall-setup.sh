@@ -50,7 +50,7 @@ case $#:${1:-} in
 esac
 [ "$(id -u)" = 0 ] || fail "run this as root"
 grep -qx '\[listen\]' $configuration || fail "$configuration has no line [listen]; add it"
-if grep -qs '^ *HOLDALL_PUBLIC_URL=' /etc/holdall/secrets.env; then
+if grep -qsE '^ *HOLDALL_(LISTEN_)?PUBLIC_URL=' /etc/holdall/secrets.env; then
     fail "HOLDALL_PUBLIC_URL in /etc/holdall/secrets.env would override the URL; remove it"
 fi
 

@@ -147,13 +147,13 @@ fn read_environment(loaded: &mut Loaded, environment: &[(String, String)]) -> Ve
 /// Reports a variable that is no setting. Only a name that is similar to one gets a warning: commands, build scripts and cluster
 /// managers have variables with the same prefix.
 fn report_unknown(loaded: &mut Loaded, variable: &str) {
+    if minio_variables::is_of_service(variable) {
+        return;
+    }
     let names: Vec<String> = SETTINGS.iter().flat_map(variable::names).collect();
     if let Some(similar) = suggestion::nearest(variable, names.iter().map(String::as_str)) {
         loaded.warnings.push(format!("{variable} is not a setting and is ignored; did you mean {similar}?"));
-    } else if variable.starts_with("HOLDALL_")
-        && variable != "HOLDALL_CONFIG"
-        && !minio_variables::is_of_service(variable)
-    {
+    } else if variable.starts_with("HOLDALL_") && variable != "HOLDALL_CONFIG" {
         loaded.notes.push(format!("{variable} is not a setting of the server"));
     }
 }
