@@ -3,6 +3,7 @@
 use clap::Args;
 use clap::Subcommand;
 
+use super::confirmation::ConfirmationArgs;
 use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
@@ -53,6 +54,8 @@ Examples:
     Delete {
         /// Id or name of the account
         account: String,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
 }
 
@@ -78,7 +81,13 @@ pub(super) fn run(args: &AccountArgs) -> anyhow::Result<()> {
             let accounts: Accounts = remote.get("/admin/v1/accounts")?;
             return args.remote.print(&accounts, table(&accounts.accounts));
         }
-        Command::Delete { account } => {
+        Command::Delete { account, confirmation } => {
+            confirmation.ask("delete", || {
+                let Account { name, id, .. } = remote.get(&path_of(account))?;
+                Ok(format!(
+                    "This deletes the account {name} ({id}) with its users, roles, policies and keys."
+                ))
+            })?;
             remote.delete(&path_of(account), "")?;
             say!("Deleted the account {account} with its users, roles, policies and keys.");
             return Ok(());

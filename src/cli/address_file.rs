@@ -11,6 +11,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::path::PathBuf;
 
+use super::settings;
 use crate::server::RunningServer;
 use crate::server::banner::reachable;
 use holdall_core::config::Loaded;
@@ -50,7 +51,7 @@ pub(super) fn credentials_file() -> Option<PathBuf> {
 }
 
 fn of_environment() -> Option<PathBuf> {
-    std::env::var_os("HOLDALL_ADDRESS_FILE").map(PathBuf::from)
+    settings::variable("listen.address_file").map(PathBuf::from)
 }
 
 fn pointer(address_file: &Path) -> PathBuf {

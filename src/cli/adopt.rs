@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::Context as _;
 use clap::Args;
 
-use super::input_output::confirm;
+use super::confirmation::ConfirmationArgs;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
@@ -15,10 +15,9 @@ use holdall_front::api::admin::engines::FullStatus;
 use holdall_front::api::admin::recovery::wire::HoldDocument;
 use holdall_front::api::admin::wire::Job;
 
-/// Resume the jobs that are held after a restore, a start on an old snapshot or a jump of the clock
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Never adopt a copy that runs beside its original: it would delete in the archive, replicate old data and send events.
+Never adopt a copy that runs at the same time as its original: it would delete in the archive, replicate old data and send events.
 `holdall job resume NAME` resumes a single job.
 
 Examples:
@@ -26,9 +25,8 @@ Examples:
 pub(super) struct AdoptionArgs {
     #[command(flatten)]
     remote: RemoteArgs,
-    /// Do not ask for confirmation
-    #[arg(long)]
-    yes: bool,
+    #[command(flatten)]
+    confirmation: ConfirmationArgs,
 }
 
 /// Runs `holdall adopt`.
@@ -44,11 +42,8 @@ pub(super) fn run(args: &AdoptionArgs) -> anyhow::Result<()> {
     for hold in &holds {
         say_aside!("Held: {}.", describe(hold));
     }
-    confirm(
-        args.yes,
-        "adopt",
-        "These jobs delete expired data or change other servers. That cannot be undone.",
-    )?;
+    args.confirmation
+        .require("adopt", "These jobs delete expired data or change other servers. That cannot be undone.")?;
     for job in &jobs {
         remote.change::<Job>(
             "POST",

@@ -18,7 +18,7 @@ use holdall_service::ops::setup::is_refusal;
 #[command(after_help = "\
 Missing resources are created, and different ones are updated. Everything else stays unchanged.
 You can apply a file again at any time. With HOLDALL_SETUP_FILE, the server applies it at every
-start. docs/guides/identity.md has an example.
+start. docs/reference/setup-file.md describes the format.
 
 Examples:
   holdall apply team.toml")]

@@ -2,23 +2,28 @@
 
 use std::path::Path;
 use std::path::PathBuf;
+use std::pin::pin;
 
 use anyhow::Context as _;
 use anyhow::bail;
 use anyhow::ensure;
 use clap::Args;
 use clap::Subcommand;
+use futures_util::future::Either;
+use futures_util::future::select;
 use zeroize::Zeroizing;
 
-use super::input_output::confirm;
+use super::confirmation::ConfirmationArgs;
 use super::input_output::force_query;
 use super::input_output::read_file;
-use super::input_output::show_progress;
+use super::progress;
+use super::progress::ProgressLine;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::restore::POLL;
 use super::restore::follow;
 use super::restore::report_obstacle;
+use super::secret;
 use super::terminal::Lines;
 use super::terminal::say_aside;
 use crate::cli::human;
@@ -40,14 +45,13 @@ use holdall_store::recovery::backup::repository::Repository;
 use holdall_store::recovery::backup::target::BackupTarget;
 use holdall_store::store::records::BackupPlan;
 
-/// Save a running deployment to a folder or to a bucket of another server, and restore it
 #[derive(Args)]
 #[command(after_help = "\
 TARGET is a folder, s3://BUCKET@HOST/PREFIX, or s3+http://BUCKET@HOST:PORT/PREFIX. The server writes to it, so a folder must
-be writable for the user of the server. A bucket needs HOLDALL_BACKUP_ACCESS_KEY and HOLDALL_BACKUP_SECRET_KEY.
+be writable for the user of the server. A bucket needs --access-key and --secret-key-file, or their variables.
 
 Examples:
-  holdall backup create /mnt/backup --every 6h --keep 28
+  holdall backup create /mnt/backup --every 6h --keep-last 28
   holdall backup list /mnt/backup
   holdall backup verify /mnt/backup
   holdall backup restore /mnt/backup /mnt/disk{1...4}    # everything, onto new disks
@@ -58,18 +62,15 @@ pub(super) struct BackupArgs {
     /// File with the passphrase of encrypted backups. With it, a new target is encrypted
     #[arg(long, value_name = "FILE", env = "HOLDALL_BACKUP_PASSPHRASE_FILE", global = true)]
     passphrase_file: Option<PathBuf>,
-    /// Access key of a bucket
-    #[arg(
-        long,
-        value_name = "KEY",
-        env = "HOLDALL_BACKUP_ACCESS_KEY",
-        hide_env_values = true,
-        global = true
-    )]
+    /// Access key id for a bucket
+    #[arg(long, value_name = "ID", env = "HOLDALL_BACKUP_ACCESS_KEY", hide_env_values = true, global = true)]
     access_key: Option<String>,
-    /// Secret key of a bucket
+    /// File with the secret key for a bucket [default: the value of HOLDALL_BACKUP_SECRET_KEY]
+    #[arg(long, value_name = "FILE", global = true)]
+    secret_key_file: Option<PathBuf>,
     #[arg(
         long,
+        hide = true,
         value_name = "KEY",
         env = "HOLDALL_BACKUP_SECRET_KEY",
         hide_env_values = true,
@@ -79,8 +80,8 @@ pub(super) struct BackupArgs {
     /// Region of a bucket [default: us-east-1]
     #[arg(long, value_name = "NAME", env = "HOLDALL_BACKUP_REGION", global = true)]
     target_region: Option<String>,
-    /// List, verify or restore what a bucket with versioning had got by this date, also if it was deleted or overwritten since
-    #[arg(long, value_name = "DATE", value_parser = parse_date, global = true)]
+    /// List, verify or restore a versioned bucket as it was at this date, even if its files were deleted or overwritten since
+    #[arg(long, value_name = "TIME", value_parser = parse_date, global = true)]
     as_of: Option<Timestamp>,
     #[command(subcommand)]
     command: BackupCommand,
@@ -90,7 +91,7 @@ pub(super) struct BackupArgs {
 enum BackupCommand {
     /// Make a backup of the running server now, and wait for it. Only what has changed is transferred
     #[command(
-        after_help = "Examples:\n  holdall backup create /mnt/backup\n  holdall backup create s3://backups@s3.example.com/holdall --every 1d --keep 30"
+        after_help = "Examples:\n  holdall backup create /mnt/backup\n  holdall backup create s3://backups@s3.example.com/holdall --every 1d --keep-last 30"
     )]
     Create {
         /// Folder or URL
@@ -99,7 +100,7 @@ enum BackupCommand {
         #[arg(long, value_name = "TIME")]
         every: Option<String>,
         /// Delete all but this many backups after each new one [default: keep all]
-        #[arg(long, value_name = "N")]
+        #[arg(long = "keep-last", alias = "keep", value_name = "N")]
         keep: Option<u32>,
         #[command(flatten)]
         periods: PeriodArgs,
@@ -130,6 +131,8 @@ enum BackupCommand {
         /// Delete the damaged files, so that the next backup writes their content again
         #[arg(long)]
         remove_damaged: bool,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
     /// Restore everything into new volumes or engines, or one bucket into the running server
     #[command(
@@ -144,18 +147,19 @@ enum BackupCommand {
         /// Id of a backup; can be repeated
         #[arg(long, required = true)]
         id: Vec<String>,
-        /// Do not ask for confirmation
-        #[arg(long)]
-        yes: bool,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
-    /// Stop the schedule of a target, and let the server forget its keys. The backups stay, with their content in the archive
-    #[command(after_help = "Examples:\n  holdall backup forget /mnt/backup")]
-    Forget {
+    /// Remove a target, with its schedule and keys, from the server. Its backups stay, and so does their content in the archive
+    #[command(alias = "forget", after_help = "Examples:\n  holdall backup remove /mnt/backup")]
+    Remove {
         /// Folder or URL
         target: String,
         /// Let the archive delete the content that only these backups need. They cannot restore those objects afterwards
         #[arg(long)]
         release_archive: bool,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
 }
 
@@ -185,23 +189,20 @@ struct BackupRestoreArgs {
     /// Id of the backup [default: the newest]
     #[arg(long)]
     id: Option<String>,
-    /// Configuration file of the server that will use the data [env: HOLDALL_CONFIG]
-    #[arg(long, value_name = "FILE")]
-    config: Option<PathBuf>,
     /// Number of parity shards on the new volumes [default: 0] [env: HOLDALL_PARITY]
     #[arg(long, value_name = "N")]
     parity: Option<String>,
-    /// Go on if parts of objects are damaged or missing in the backup, and name these objects
+    /// Continue if parts of objects are damaged or missing in the backup, and name these objects
     #[arg(long)]
     skip_damaged: bool,
     /// Use empty directories although this machine had volumes there. Check first that the new disks are mounted
     #[arg(long)]
     new_deployment: bool,
     /// Restore only this bucket, into the running server
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["volumes", "config", "parity", "skip_damaged", "new_deployment"])]
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["volumes", "parity", "skip_damaged", "new_deployment"])]
     bucket: Option<String>,
     /// With --bucket: the name of the new bucket [default: its old name]
-    #[arg(long, value_name = "NAME", requires = "bucket")]
+    #[arg(long, value_name = "BUCKET", requires = "bucket")]
     into: Option<String>,
 }
 
@@ -211,7 +212,8 @@ impl BackupArgs {
         Ok(BackupTarget {
             location: location(text)?,
             access_key: self.access_key.clone(),
-            secret_key: self.secret_key.clone().map(Zeroizing::new),
+            secret_key: secret::file_or(self.secret_key_file.as_deref(), self.secret_key.as_deref())?
+                .map(Zeroizing::new),
             region: self.target_region.clone(),
             as_of: self.as_of,
             passphrase: passphrase.map(|text| Zeroizing::new(text.trim_end_matches(['\r', '\n']).to_owned())),
@@ -220,7 +222,7 @@ impl BackupArgs {
 }
 
 fn parse_date(text: &str) -> Result<Timestamp, &'static str> {
-    date::parse_iso(text).ok_or("it is no date with its zone, such as 2026-05-01T14:30:00Z")
+    date::parse_iso(text).ok_or("it is not a date with a time zone, such as 2026-05-01T14:30:00Z")
 }
 
 /// Returns the name under which the server knows a target.
@@ -269,8 +271,12 @@ pub(super) fn run(args: &BackupArgs) -> anyhow::Result<()> {
             args.remote.print(&list, plan_table(&list.plans))
         }
         BackupCommand::List { target: Some(target) } => list(&args.target(target)?, &args.remote),
-        BackupCommand::Verify { target, id, remove_damaged } => {
-            verify(&args.target(target)?, &args.remote, id.as_deref(), *remove_damaged)
+        BackupCommand::Verify { target, id, remove_damaged, confirmation } => {
+            let removes = *remove_damaged && !confirmation.dry_run;
+            if removes {
+                confirmation.ask("delete", || Ok(format!("This deletes the damaged files in {target}.")))?;
+            }
+            verify(&args.target(target)?, &args.remote, id.as_deref(), removes)
         }
         BackupCommand::Restore(BackupRestoreArgs { target, id, bucket: Some(bucket), into, .. }) => {
             let request = NewBucketRestore {
@@ -281,27 +287,45 @@ pub(super) fn run(args: &BackupArgs) -> anyhow::Result<()> {
             };
             let mut remote = remote()?;
             let started = remote.change("POST", "/admin/v1/backup-restores", Some(&request))?;
-            follow(&mut remote, &args.remote, started, None)
+            follow(&mut remote, &args.remote, started, 0, None)
         }
         BackupCommand::Restore(restore) => restore_all(&args.target(&restore.target)?, &args.remote, restore),
-        BackupCommand::Delete { target, id, yes } => delete(&args.target(target)?, &args.remote, id, *yes),
-        BackupCommand::Forget { target, release_archive } => {
-            let path = format!("/admin/v1/backups/{}", BackupPlan::id_of(&location(target)?));
-            remote()?.delete(&path, force_query(*release_archive))?;
+        BackupCommand::Delete { target, id, confirmation } => {
+            delete(&args.target(target)?, &args.remote, id, *confirmation)
+        }
+        BackupCommand::Remove { target, release_archive, confirmation } => {
+            remove(&mut remote()?, target, *release_archive, *confirmation)?;
             args.remote
                 .print(&serde_json::json!({}), format!("The server makes no more backups to {target}."))
         }
     }
 }
 
+fn remove(
+    remote: &mut AdminClient,
+    target: &str,
+    releases_archive: bool,
+    confirmation: ConfirmationArgs,
+) -> anyhow::Result<()> {
+    let loss = if releases_archive { " Its backups lose the content that only the archive has." } else { "" };
+    confirmation.ask("remove", || Ok(format!("This stops all backups to {target}.{loss}")))?;
+    let path = format!("/admin/v1/backups/{}", BackupPlan::id_of(&location(target)?));
+    remote.delete(&path, force_query(releases_archive))
+}
+
 fn create(remote: &mut AdminClient, options: &RemoteArgs, request: &NewBackup) -> anyhow::Result<()> {
     let (mut plan, mut obstacle) =
         (remote.change::<BackupPlanDocument>("POST", "/admin/v1/backups", Some(request))?, None);
+    let progress = ProgressLine::start("Backing up");
     while plan.requested {
         timer::block_for(POLL);
         let job = report_obstacle(remote, "backup", &mut obstacle)
-            .context("the backup goes on when the server runs again")?;
-        show_progress(&format!("{} read", human::size(job.done_bytes)));
+            .context("the backup continues when the server runs again")?;
+        progress.report_share(
+            job.done_bytes,
+            job.total_bytes,
+            &format!("{} read", human::size(job.done_bytes)),
+        );
         let list: BackupPlanList = remote.get("/admin/v1/backups")?;
         plan = list
             .plans
@@ -350,8 +374,13 @@ fn retention(plan: &BackupPlanDocument) -> Option<String> {
     rules.reduce(|all, rule| format!("{all}, {rule}"))
 }
 
-fn delete(target: &BackupTarget, options: &RemoteArgs, ids: &[String], yes: bool) -> anyhow::Result<()> {
-    let all = with_repository(target, async |repository| repository.backup_ids().await)?;
+fn delete(
+    target: &BackupTarget,
+    options: &RemoteArgs,
+    ids: &[String],
+    confirmation: ConfirmationArgs,
+) -> anyhow::Result<()> {
+    let all = with_repository(target, options, async |repository| repository.backup_ids().await)?;
     if let Some(id) = ids.iter().find(|id| !all.contains(id)) {
         bail!(
             "there is no backup {id:?}, so nothing was deleted; `holdall backup list {}` shows the ids",
@@ -360,12 +389,11 @@ fn delete(target: &BackupTarget, options: &RemoteArgs, ids: &[String], yes: bool
     }
     let left = all.iter().filter(|id| !ids.contains(id)).count();
     let deleted = human::count((all.len() - left) as u64, "backup", "backups");
-    confirm(
-        yes,
+    confirmation.require(
         "delete",
         &format!("This deletes {deleted} in {}, and leaves {left}. That cannot be undone.", target.location),
     )?;
-    with_repository(target, async |repository| repository.delete_backups(ids).await)?;
+    with_repository(target, options, async |repository| repository.delete_backups(ids).await)?;
     options.print(
         &serde_json::json!({ "deleted": ids }),
         format!("Deleted {deleted}. The next backup to this target frees the space."),
@@ -375,21 +403,36 @@ fn delete(target: &BackupTarget, options: &RemoteArgs, ids: &[String], yes: bool
 /// Opens a target in this process, and runs `work` on it.
 fn with_repository<T>(
     target: &BackupTarget,
+    options: &RemoteArgs,
     work: impl AsyncFnOnce(&Repository) -> Result<T, RecoveryError>,
 ) -> anyhow::Result<T> {
     if target.location.contains("://") {
         settings::apply_outgoing(&config::load(
-            &settings::without_listener(None, Vec::new()),
+            &settings::without_listener(options.config.as_ref(), Vec::new()),
             &Machine::observe(),
         )?)?;
     }
     let (machine, runtime) = (server::system_machine()?, actix_rt::Runtime::new().context("no runtime")?);
-    Ok(runtime.block_on(async { work(&Repository::open(target, &machine).await?).await })?)
+    Ok(runtime.block_on(async {
+        let repository = Repository::open(target, &machine).await?;
+        show_reads(&repository, work(&repository)).await
+    })?)
+}
+
+/// Awaits `work`, and meanwhile shows how much of the target was read.
+async fn show_reads<T>(repository: &Repository, work: impl Future<Output = T>) -> T {
+    let (progress, mut work) = (ProgressLine::start("Reading"), pin!(work));
+    loop {
+        match select(&mut work, pin!(timer::sleep(POLL))).await {
+            Either::Left((result, _)) => return result,
+            Either::Right(_) => progress.report(&human::size(repository.transferred().1)),
+        }
+    }
 }
 
 fn list(target: &BackupTarget, options: &RemoteArgs) -> anyhow::Result<()> {
     let (mut backups, mut damaged) = (Vec::<BackupDocument>::new(), Vec::new());
-    with_repository(target, async |repository| {
+    with_repository(target, options, async |repository| {
         for id in repository.backup_ids().await? {
             match repository.manifest(Some(&id)).await {
                 Ok(manifest) => {
@@ -430,7 +473,7 @@ fn verify(
     id: Option<&str>,
     removes: bool,
 ) -> anyhow::Result<()> {
-    let (backup, findings, read) = with_repository(target, async |repository| {
+    let (backup, findings, read) = with_repository(target, options, async |repository| {
         let manifest = repository.manifest(id).await;
         if removes {
             for name in repository.remove_damaged_manifests().await? {
@@ -479,12 +522,14 @@ fn restore_all(target: &BackupTarget, options: &RemoteArgs, args: &BackupRestore
         ("storage.parity", args.parity.iter().cloned().collect()),
         ("storage.new_deployment", Vec::from_iter(args.new_deployment.then(|| "true".to_owned()))),
     ];
-    let loaded = settings::for_storage(args.config.as_ref(), flags)?;
+    let loaded = settings::for_storage(options.config.as_ref(), flags)?;
     ensure!(
         loaded.names_storage(),
         "name the new volumes, a configuration file with --config, or one bucket with --bucket"
     );
-    let restored = server::restore_backup(&loaded.config, target, args.id.as_deref(), args.skip_damaged);
+    let restored = progress::during("Restoring", || {
+        server::restore_backup(&loaded.config, target, args.id.as_deref(), args.skip_damaged)
+    });
     if restored.as_ref().is_err_and(|error| error.to_string().starts_with("the file ")) {
         say_aside!(
             "holdall: --id selects another backup. If the name of the file begins with parts/, --skip-damaged restores all other objects"

@@ -1,6 +1,5 @@
 //! `holdall bucket`: shows the usage of buckets, sets quotas and compression, and previews lifecycle rules.
 
-use std::io::IsTerminal as _;
 use std::path::PathBuf;
 
 use clap::Args;
@@ -10,6 +9,7 @@ use clap::ValueEnum;
 use super::bench::units::parse_size;
 use super::human;
 use super::input_output::read_file;
+use super::progress::ProgressLine;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::terminal;
@@ -40,7 +40,7 @@ enum Command {
     /// List the buckets of all accounts with their usage and quota
     #[command(after_help = "Examples:\n  holdall bucket list\n  holdall bucket list --prefix team-")]
     List {
-        /// List only the buckets whose names begin with this text
+        /// List only the buckets whose names have this prefix
         #[arg(long)]
         prefix: Option<String>,
     },
@@ -81,8 +81,8 @@ A shorter time applies only to new entries. With --size, a client that can write
 
 Examples:
   holdall bucket trash photos                  # show the setting and the size
-  holdall bucket trash photos --keep 7d
-  holdall bucket trash photos --keep off")]
+  holdall bucket trash photos --retention 7d
+  holdall bucket trash photos --retention off")]
     Trash(super::trash::TrashSettingArgs),
     /// Preview the actions of lifecycle rules without running them
     #[command(after_help = "\
@@ -207,6 +207,7 @@ fn preview(
     json: bool,
 ) -> anyhow::Result<()> {
     let (mut keys, mut found, mut bytes) = (0, 0, 0);
+    let progress = ProgressLine::start("Previewing");
     loop {
         let page: LifecyclePreview = remote.change("POST", path, Some(&options))?;
         for planned in &page.planned {
@@ -218,9 +219,7 @@ fn preview(
         }
         keys += page.keys;
         found += page.planned.len();
-        if std::io::stderr().is_terminal() {
-            terminal::print_progress(&format!("{keys} keys checked, {found} actions found"));
-        }
+        progress.report(&format!("{keys} keys checked, {found} actions found"));
         match page.next {
             Some(next) => options.after = Some(next),
             None => break,

@@ -7,7 +7,7 @@ use clap::Args;
 use clap::Subcommand;
 use serde::Serialize;
 
-use super::exit_code;
+use super::exit_codes;
 use super::human;
 use super::serve::ServeArgs;
 use super::settings;
@@ -39,8 +39,6 @@ enum Command {
 #[command(after_help = "\
 The environment variables of the settings count too, as for holdall serve.
 
-Exit codes: 0 valid, 1 not valid.
-
 Examples:
   holdall config check /etc/holdall/holdall.toml")]
 struct CheckFileArgs {
@@ -52,8 +50,6 @@ struct CheckFileArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Give the same options and environment variables as to holdall serve. Secrets are not shown.
-
-Exit codes: 0 success, 2 invalid settings.
 
 Examples:
   holdall config show --config /etc/holdall/holdall.toml
@@ -73,7 +69,7 @@ struct ShowArgs {
 pub(super) fn run(args: &ConfigArgs) -> ExitCode {
     match &args.command {
         Command::Check(args) => check(args),
-        Command::Show(args) => exit_code(show(args)),
+        Command::Show(args) => exit_codes::of(show(args)),
     }
 }
 

@@ -7,9 +7,12 @@ use clap::Args;
 use clap::Subcommand;
 use serde::Serialize;
 
+use super::confirmation::ConfirmationArgs;
+use super::confirmation::DryRunEnd;
 use super::engines::load;
 use super::human;
 use super::lost_database::LostRemoval;
+use super::progress::ProgressLine;
 use super::terminal;
 use super::terminal::say;
 use super::terminal::say_aside;
@@ -32,7 +35,7 @@ Examples:
 pub(super) struct DatabaseArgs {
     #[command(subcommand)]
     command: DatabaseCommand,
-    /// Configuration file in TOML [default: none] [env: HOLDALL_CONFIG]
+    /// Configuration file of the server [default: none] [env: HOLDALL_CONFIG]
     #[arg(long, value_name = "FILE", global = true)]
     config: Option<PathBuf>,
 }
@@ -71,7 +74,7 @@ enum DatabaseCommand {
         /// Name of the database
         name: String,
     },
-    /// End an interrupted move, and move buckets until the databases have their shares
+    /// Finish an interrupted move, and move buckets until the databases have their shares
     #[command(after_help = "Examples:\n  holdall database balance")]
     Balance,
     /// Undo an interrupted move, unless its target has the buckets already
@@ -83,7 +86,7 @@ enum DatabaseCommand {
         /// Name of the database
         name: String,
     },
-    /// Drain a database, and end its use
+    /// Drain a database, and stop using it
     #[command(after_help = "Examples:\n  holdall database remove second")]
     Remove {
         /// Name of the database
@@ -94,9 +97,8 @@ enum DatabaseCommand {
         /// Also give up its buckets, with their shares and links, so that `holdall backup restore --bucket` can bring them back
         #[arg(long, requires = "lost")]
         give_up_buckets: bool,
-        /// Do not ask for confirmation
-        #[arg(long, requires = "give_up_buckets")]
-        yes: bool,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
 }
 
@@ -124,10 +126,13 @@ pub(super) fn run(args: &DatabaseArgs) -> anyhow::Result<()> {
     let reads = matches!(args.command, DatabaseCommand::List { .. } | DatabaseCommand::Find { .. });
     anyhow::ensure!(
         reads || !databases.is_single(),
-        "storage.engines.databases names no further database (docs/guides/databases.md)"
+        "storage.engines.databases names no additional database (docs/guides/databases.md)"
     );
     server::runtime()?.block_on(async {
         let result = execute(&args.command, &store, databases).await;
+        if result.as_ref().is_err_and(anyhow::Error::is::<DryRunEnd>) {
+            return result;
+        }
         if let (Err(_), DatabaseCommand::Drain { name } | DatabaseCommand::Remove { name, lost: false, .. }) = (&result, &args.command)
             && databases.summaries().iter().any(|found| found.name == *name && !found.is_balanced && found.share > 0.0)
         {
@@ -135,7 +140,7 @@ pub(super) fn run(args: &DatabaseArgs) -> anyhow::Result<()> {
         }
         match databases.unfinished_move().filter(|_| !reads) {
             Some(_) => {
-                result.context("a move has not ended; run the command again when both databases accept writes (docs/guides/databases.md#moves)")
+                result.context("a move is unfinished; run the command again when both databases accept writes (docs/guides/databases.md#moves)")
             }
             None => result.and(
                 databases
@@ -152,6 +157,16 @@ async fn execute(command: &DatabaseCommand, store: &Store, databases: &Databases
     if matches!(command, C::Move { .. } | C::Balance | C::Drain { .. } | C::Remove { lost: false, .. }) {
         check_servers(store, databases).await?;
     }
+    if let C::Remove { name, lost, give_up_buckets: false, confirmation } = command {
+        let action =
+            if *lost { "gives up its waiting events and tasks" } else { "moves its buckets to the others" };
+        confirmation.ask("remove", || Ok(format!("This removes the database {name}, and {action}.")))?;
+    }
+    let moves = matches!(
+        command,
+        C::Add { .. } | C::Move { .. } | C::Balance | C::Drain { .. } | C::Remove { lost: false, .. }
+    );
+    let _progress = moves.then(|| ProgressLine::start("Moving buckets"));
     match command {
         DatabaseCommand::List { json } => list(store, databases, *json).await?,
         DatabaseCommand::Find { bucket } => {
@@ -180,12 +195,18 @@ async fn execute(command: &DatabaseCommand, store: &Store, databases: &Databases
             databases.drain(name, &report).await?;
             say!("The database {name} has no buckets, and gets no new ones.");
         }
-        DatabaseCommand::Remove { name, lost, give_up_buckets, yes } => {
+        DatabaseCommand::Remove { name, lost, give_up_buckets, confirmation } => {
             match lost {
                 true => {
-                    LostRemoval { store, databases, name, gives_up: *give_up_buckets, yes: *yes }
-                        .run()
-                        .await?
+                    LostRemoval {
+                        store,
+                        databases,
+                        name,
+                        gives_up: *give_up_buckets,
+                        confirmation: *confirmation,
+                    }
+                    .run()
+                    .await?
                 }
                 false => databases.remove(name, &report).await?,
             }

@@ -6,6 +6,8 @@ use std::process::ExitCode;
 use clap::Args;
 use serde::Serialize;
 
+use super::exit_codes::FAILURE;
+use super::exit_codes::UNDECIDED;
 use super::human;
 use super::remote::AdminClient;
 use super::serve::ServeArgs;
@@ -27,18 +29,11 @@ use holdall_core::sys::network;
 use holdall_front::api::admin::engines::FullStatus;
 use holdall_front::api::admin::protection::PoolReport;
 
-/// Exit code if there are warnings, but no errors.
-const WARNINGS: u8 = 1;
-/// Exit code if there are errors.
-const ERRORS: u8 = 2;
-
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Give the same options and environment variables as to holdall serve, and run the command as the
 user of the server. It only reads, and connects to nothing but the server on this machine and
 to the database and the part store of storage.engines.
-
-Exit codes: 0 no findings, 1 warnings, 2 errors.
 
 Examples:
   sudo -u holdall holdall doctor --config /etc/holdall/holdall.toml
@@ -74,8 +69,8 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
     }
     match document.findings.iter().map(|finding| finding.urgency).max() {
         None => ExitCode::SUCCESS,
-        Some(Urgency::Warning) => ExitCode::from(WARNINGS),
-        Some(Urgency::Error) => ExitCode::from(ERRORS),
+        Some(Urgency::Warning) => ExitCode::from(FAILURE),
+        Some(Urgency::Error) => ExitCode::from(UNDECIDED),
     }
 }
 
@@ -96,7 +91,8 @@ fn examine(args: &ServeArgs) -> Document {
         urgency: Urgency::Error,
         area: "settings",
         problem: error.to_string(),
-        change: "correct the settings outgoing.* or the proxy variables (docs/reference/outgoing.md)".to_owned(),
+        change: "correct the settings outgoing.* or the proxy variables (docs/reference/outgoing.md)"
+            .to_owned(),
     });
     let listening = network::listening();
     let (server, pools) = ask_server(&loaded.config, &listening).unzip();

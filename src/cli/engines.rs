@@ -7,8 +7,9 @@ use anyhow::Context as _;
 use clap::Args;
 use clap::Subcommand;
 
+use super::confirmation::ConfirmationArgs;
 use super::human;
-use super::input_output::is_confirmed;
+use super::progress;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::settings;
@@ -42,11 +43,11 @@ enum EnginesCommand {
         #[command(flatten)]
         remote: RemoteArgs,
     },
-    /// Go on with a restored or moved database or part store for good
+    /// Continue permanently with a restored or moved database or part store
     #[command(after_help = "\
 Stop all servers first, and give this command their configuration file and environment variables. From then on,
 servers refuse every other database with this part store. Objects that only another database has are
-lost when the hold ends. Until then, you can adopt that database again.
+lost when the hold expires. Until then, you can adopt that database again.
 
 To look at a restore without any change, use `holdall check` and `holdall serve --trial`.
 
@@ -61,12 +62,12 @@ follow within five seconds. The time replaces that of an earlier hold.
 
 Examples:
   holdall engines hold 2d
-  holdall engines hold 0s    # ends a hold")]
+  holdall engines hold 0s    # releases a hold")]
     Hold {
         /// Time from now on, up to 365d
         #[arg(value_name = "DURATION", value_parser = parse_hold)]
         time: Duration,
-        /// Configuration file in TOML [default: none] [env: HOLDALL_CONFIG]
+        /// Configuration file of the server [default: none] [env: HOLDALL_CONFIG]
         #[arg(long, value_name = "FILE")]
         config: Option<PathBuf>,
     },
@@ -74,15 +75,14 @@ Examples:
 
 #[derive(Debug, Args)]
 struct AdoptArgs {
-    /// Configuration file in TOML [default: none] [env: HOLDALL_CONFIG]
+    /// Configuration file of the server [default: none] [env: HOLDALL_CONFIG]
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
     /// Time in which no part is deleted, up to 365d [default: 24h, or the rest of a longer hold]
     #[arg(long, value_name = "DURATION", value_parser = parse_hold)]
     hold: Option<Duration>,
-    /// Do not ask for confirmation
-    #[arg(long)]
-    yes: bool,
+    #[command(flatten)]
+    confirmation: ConfirmationArgs,
 }
 
 fn parse_hold(text: &str) -> Result<Duration, &'static str> {
@@ -165,8 +165,10 @@ fn adopt(args: &AdoptArgs) -> anyhow::Result<()> {
         "After the adoption, servers refuse every other database with this part store, also one that runs now."
     );
     say!("After a hold of {hold}, they delete all parts that this database does not reference.");
-    anyhow::ensure!(args.yes || is_confirmed("adopt"), "nothing was adopted; use --yes to confirm");
-    for change in engines::adopt(loaded, args.hold).context("the adoption has failed")? {
+    anyhow::ensure!(args.confirmation.is_confirmed("adopt")?, "nothing was adopted; use --yes to confirm");
+    for change in progress::during("Adopting", || engines::adopt(loaded, args.hold))
+        .context("the adoption has failed")?
+    {
         say!("warning: {change}");
     }
     say!(

@@ -8,6 +8,7 @@ use clap::Args;
 use clap::Subcommand;
 use zeroize::Zeroizing;
 
+use super::confirmation::ConfirmationArgs;
 use super::human;
 use super::input_output::force_query;
 use super::input_output::read_file;
@@ -53,7 +54,7 @@ enum Command {
     /// Add a target, or give an added one another URL
     #[command(after_help = "\
 The URL is the same as in the setting events.targets; docs/guides/events.md describes it. All servers use
-the target within seconds, without a restart. A URL with a password belongs into a file, because
+the target within seconds, without a restart. A URL with a password belongs in a file, because
 other users of this machine can see the arguments of a command.
 
 Examples:
@@ -85,37 +86,47 @@ Examples:
         /// Remove the target although notification rules name it
         #[arg(long)]
         force: bool,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
-    /// Send a test message, and wait until the target has it
-    #[command(after_help = "Examples:\n  holdall event-target test thumbnails")]
-    Test {
+    /// Send a test message, and wait until the target has received it
+    #[command(alias = "test", after_help = "Examples:\n  holdall event-target check thumbnails")]
+    Check {
         /// Id of the target
         id: String,
     },
     /// List the events that a target has refused
-    #[command(after_help = "\
+    #[command(
+        alias = "refused",
+        after_help = "\
 Later events of the same objects wait behind them, and are listed, too.
 
 Examples:
-  holdall event-target refused thumbnails
-  holdall event-target refused thumbnails --object photos/cat.jpg --json")]
-    Refused(RefusedEventArgs),
+  holdall event-target failures thumbnails
+  holdall event-target failures thumbnails --object photos/cat.jpg --json"
+    )]
+    Failures(RefusedEventArgs),
     /// Send refused events again now
     #[command(after_help = "Examples:\n  holdall event-target retry thumbnails")]
     Retry(RefusedEventArgs),
-    /// Delete refused events, so that the target never gets them
-    #[command(after_help = "\
-If you drop one event, the later events of its object are sent.
+    /// Delete refused events, so that the target never receives them
+    #[command(
+        alias = "drop",
+        after_help = "\
+If you discard one event, the later events of its object are sent.
 
 Examples:
-  holdall event-target drop thumbnails --object photos/cat.jpg
-  holdall event-target drop thumbnails --all")]
-    Drop {
+  holdall event-target discard thumbnails --object photos/cat.jpg
+  holdall event-target discard thumbnails --all"
+    )]
+    Discard {
         #[command(flatten)]
         events: RefusedEventArgs,
-        /// Drop all refused events, and those that wait behind them
+        /// Discard all refused events, and those that wait behind them
         #[arg(long, required_unless_present_any = ["object", "event"], conflicts_with_all = ["object", "event"])]
         all: bool,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
 }
 
@@ -131,9 +142,11 @@ pub(super) fn run(args: &EventTargetArgs) -> anyhow::Result<()> {
             let targets: Vec<EventTarget> = counted.targets.iter().map(|one| one.target.clone()).collect();
             args.remote.print(&counted, table(&targets, SystemClock.now()))
         }
-        Command::Refused(events) => refused_events::list(&args.remote, &mut remote, events),
+        Command::Failures(events) => refused_events::list(&args.remote, &mut remote, events),
         Command::Retry(events) => refused_events::retry(&args.remote, &mut remote, events),
-        Command::Drop { events, .. } => refused_events::drop_events(&args.remote, &mut remote, events),
+        Command::Discard { events, confirmation, .. } => {
+            refused_events::discard(&args.remote, &mut remote, events, *confirmation)
+        }
         Command::Add { id, url, url_file, force } => {
             let url = match url_file {
                 Some(file) => read_file(file)?,
@@ -145,12 +158,15 @@ pub(super) fn run(args: &EventTargetArgs) -> anyhow::Result<()> {
             let text = format!("The target {id} is ready. Notification rules name it as {}", target.arn);
             args.remote.print(&target, text)
         }
-        Command::Remove { id, force } => {
+        Command::Remove { id, force, confirmation } => {
+            confirmation.ask("remove", || {
+                Ok(format!("This removes the target {id}. Events that wait for it are deleted after a day."))
+            })?;
             remote.delete(&path(id), force_query(*force))?;
             say!("Removed the target {id}.");
             Ok(())
         }
-        Command::Test { id } => {
+        Command::Check { id } => {
             let targets = test(&mut remote, id)?;
             args.remote.print(&targets, format!("The target {id} has confirmed the test message."))
         }
@@ -172,7 +188,7 @@ fn test(remote: &mut AdminClient, id: &str) -> anyhow::Result<CountedEventTarget
         for CountedEventTarget { target, .. } in now.targets.iter().filter(|one| one.refused > 0) {
             if let Some(reason) = refused_events::reason(remote, &target.arn, TEST_OBJECT)? {
                 bail!(
-                    "{} does not take the test message: {reason}. It is sent again until you drop it: holdall event-target drop {id} \
+                    "{} does not take the test message: {reason}. It is sent again until you discard it: holdall event-target discard {id} \
                      --object {TEST_OBJECT}",
                     target.arn
                 );

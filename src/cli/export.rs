@@ -25,7 +25,7 @@ const SECRETS: &str = "secrets";
 /// Write accounts, users, roles, policies, keys and bucket settings in the form that `holdall apply` reads
 #[derive(Debug, Args)]
 #[command(after_help = "\
-With a folder, the secrets of keys, passwords and event targets are written to files beside the setup file. Without one, the setup
+With a folder, the secrets of keys, passwords and event targets are written to files next to the setup file. Without one, the setup
 goes to standard output and has no secrets. The command names all that it leaves out.
 
 Examples:

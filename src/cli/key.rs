@@ -5,10 +5,12 @@ use std::path::PathBuf;
 use clap::Args;
 use clap::Subcommand;
 
+use super::confirmation::ConfirmationArgs;
 use super::human;
 use super::input_output::read_file;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
+use super::secret;
 use super::terminal::Lines;
 use super::terminal::say;
 use holdall_core::auth::sign::encoded;
@@ -61,11 +63,13 @@ Examples:
         /// Access key id
         key: String,
     },
-    /// Delete a key and end the sessions that it started
+    /// Delete a key and revoke the sessions that it started
     #[command(after_help = "Examples:\n  holdall key delete AKIA…")]
     Delete {
         /// Access key id
         key: String,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
 }
 
@@ -106,7 +110,9 @@ pub(super) fn run(args: &KeyArgs) -> anyhow::Result<()> {
         Command::Create(create) => {
             remote.change("POST", &format!("/admin/v1/keys?{account}"), Some(&create.document()?))?
         }
-        Command::Delete { key } => {
+        Command::Delete { key, confirmation } => {
+            confirmation
+                .ask("delete", || Ok(format!("This deletes the key {key}, and revokes its sessions.")))?;
             remote.delete(&path_of(key), "")?;
             say!("Deleted the key {key}.");
             return Ok(());
@@ -132,11 +138,10 @@ pub(super) fn run(args: &KeyArgs) -> anyhow::Result<()> {
 
 impl Create {
     fn document(&self) -> anyhow::Result<NewAccessKey> {
-        let secret_key = self.secret_key_file.as_deref().map(read_file).transpose()?;
         Ok(NewAccessKey {
             user: self.user.clone(),
             access_key: self.access_key.clone(),
-            secret_key: secret_key.map(|secret| secret.trim_end().to_owned()),
+            secret_key: secret::file_or(self.secret_key_file.as_deref(), None)?,
             policy: self.policy.as_deref().map(read_file).transpose()?,
             description: self.description.clone(),
             expires: self.expires.clone(),

@@ -2,8 +2,9 @@
 
 use anyhow::ensure;
 
+use super::confirmation::ConfirmationArgs;
+use super::confirmation::DryRunEnd;
 use super::human;
-use super::input_output::confirm;
 use super::terminal::say;
 use holdall_core::s3::date;
 use holdall_engines::meta::Databases;
@@ -19,7 +20,7 @@ pub(super) struct LostRemoval<'a> {
     pub(super) databases: &'a Databases,
     pub(super) name: &'a str,
     pub(super) gives_up: bool,
-    pub(super) yes: bool,
+    pub(super) confirmation: ConfirmationArgs,
 }
 
 impl LostRemoval<'_> {
@@ -38,6 +39,7 @@ impl LostRemoval<'_> {
             );
             lost_database::give_up(store, &lost, &is_lost).await?;
         }
+        ensure!(!self.confirmation.dry_run, DryRunEnd);
         Ok(databases.remove_lost(database).await?)
     }
 
@@ -49,8 +51,7 @@ impl LostRemoval<'_> {
         );
 
         self.show(lost).await?;
-        confirm(
-            self.yes,
+        self.confirmation.require(
             "give up",
             &format!(
                 "This gives up {buckets} with all objects, shares and links, and the trash of this database. It cannot return afterwards."

@@ -5,12 +5,16 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use clap::Args;
 
+use super::exit_codes::MissingOption;
 use super::human;
+use super::progress;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
+use super::secret;
 use super::settings;
 use super::terminal::say;
 use crate::server;
+use holdall_core::config::variable_for_key;
 use holdall_front::api::admin::wire::Engines;
 use holdall_front::api::admin::wire::Job;
 
@@ -23,7 +27,7 @@ Run the command again after an interruption. `holdall job list` shows the progre
 
 Keep passwords and keys off the command line: set HOLDALL_ENGINES_METADATA, HOLDALL_ENGINES_ACCESS_KEY and
 HOLDALL_ENGINES_SECRET_KEY. The running server connects to the database, so its PG variables, password file and
-certificates count, not those of this command.
+certificates apply, not those of this command.
 
 With --to-volumes, the data moves back to this machine while the servers with the engines run. At the end
 they reply 503 to all requests; then start `holdall serve` with these volumes.
@@ -37,21 +41,23 @@ pub(super) struct MigrateArgs {
     remote: RemoteArgs,
     /// URL of an empty PostgreSQL database
     #[arg(long, value_name = "URL", env = "HOLDALL_ENGINES_METADATA", hide_env_values = true)]
-    metadata: String,
+    metadata: Option<String>,
     /// URL of an empty part store
     #[arg(long, value_name = "URL", env = "HOLDALL_ENGINES_PARTS", hide_env_values = true)]
-    parts: String,
+    parts: Option<String>,
     /// Move back: copy the data of these engines to new volumes on this machine
     #[arg(long, value_name = "DIR", num_args = 1..)]
     to_volumes: Vec<PathBuf>,
     /// With --to-volumes: number of parity shards on the new volumes [default: 0] [env: HOLDALL_PARITY]
     #[arg(long, value_name = "N", requires = "to_volumes")]
     parity: Option<String>,
-    /// Access key of the part store, if it is an S3 bucket
-    #[arg(long, value_name = "KEY", env = "HOLDALL_ENGINES_ACCESS_KEY", hide_env_values = true)]
+    /// Access key id for the part store, if it is an S3 bucket
+    #[arg(long, value_name = "ID", env = "HOLDALL_ENGINES_ACCESS_KEY", hide_env_values = true)]
     access_key: Option<String>,
-    /// Secret key of the part store
-    #[arg(long, value_name = "KEY", env = "HOLDALL_ENGINES_SECRET_KEY", hide_env_values = true)]
+    /// File with the secret key for the part store [default: the value of HOLDALL_ENGINES_SECRET_KEY]
+    #[arg(long, value_name = "FILE")]
+    secret_key_file: Option<PathBuf>,
+    #[arg(long, hide = true, value_name = "KEY", env = "HOLDALL_ENGINES_SECRET_KEY", hide_env_values = true)]
     secret_key: Option<String>,
     /// Region of the part store [default: us-east-1]
     #[arg(long, value_name = "NAME", env = "HOLDALL_ENGINES_REGION", hide_env_values = true)]
@@ -63,37 +69,52 @@ pub(super) struct MigrateArgs {
 /// # Errors
 /// The server cannot be reached, or it refuses these engines.
 pub(super) fn run(args: &MigrateArgs) -> anyhow::Result<()> {
+    let engines = args.engines()?;
     if !args.to_volumes.is_empty() {
-        return move_back(args);
+        return move_back(args, &engines);
     }
     let mut remote = AdminClient::new(&args.remote)?;
-    let engines = Engines {
-        metadata: args.metadata.clone(),
-        parts: args.parts.clone(),
-        access_key: args.access_key.clone(),
-        secret_key: args.secret_key.clone(),
-        region: args.parts_region.clone(),
-    };
     let job: Job = remote.change("POST", "/admin/v1/migration", Some(&engines))?;
     let text =
         format!("The deployment is moving. `holdall job list` shows the progress of the job {}.", job.name);
     args.remote.print(&job, text)
 }
 
+impl MigrateArgs {
+    /// Returns the engines of the options, or else those of the variables of the settings.
+    fn engines(&self) -> anyhow::Result<Engines> {
+        let or_setting = |option: &Option<String>, key| option.clone().or_else(|| settings::variable(key));
+        let required = |option: &Option<String>, key, flag: &str| {
+            or_setting(option, key)
+                .ok_or_else(|| MissingOption(format!("{flag} or {}", variable_for_key(key))))
+        };
+        let secret_key = or_setting(&self.secret_key, "storage.engines.secret_key");
+        Ok(Engines {
+            metadata: required(&self.metadata, "storage.engines.metadata", "--metadata")?,
+            parts: required(&self.parts, "storage.engines.parts", "--parts")?,
+            access_key: or_setting(&self.access_key, "storage.engines.access_key"),
+            secret_key: secret::file_or(self.secret_key_file.as_deref(), secret_key.as_deref())?,
+            region: or_setting(&self.parts_region, "storage.engines.region"),
+        })
+    }
+}
+
 /// Copies the data of shared engines to volumes of this machine.
-fn move_back(args: &MigrateArgs) -> anyhow::Result<()> {
+fn move_back(args: &MigrateArgs, engines: &Engines) -> anyhow::Result<()> {
     let one = |value: Option<&String>| value.into_iter().cloned().collect::<Vec<_>>();
     let flags = vec![
-        ("storage.engines.metadata", one(Some(&args.metadata))),
-        ("storage.engines.parts", one(Some(&args.parts))),
-        ("storage.engines.access_key", one(args.access_key.as_ref())),
-        ("storage.engines.secret_key", one(args.secret_key.as_ref())),
-        ("storage.engines.region", one(args.parts_region.as_ref())),
+        ("storage.engines.metadata", one(Some(&engines.metadata))),
+        ("storage.engines.parts", one(Some(&engines.parts))),
+        ("storage.engines.access_key", one(engines.access_key.as_ref())),
+        ("storage.engines.secret_key", one(engines.secret_key.as_ref())),
+        ("storage.engines.region", one(engines.region.as_ref())),
         ("storage.parity", one(args.parity.as_ref())),
     ];
-    let loaded = settings::for_storage(None, flags)?;
+    let loaded = settings::for_storage(args.remote.config.as_ref(), flags)?;
     say!("Copying all data. The servers can be used meanwhile.");
-    let copied = server::migration::migrate_to_volumes(&loaded.config, args.to_volumes.clone());
+    let copied = progress::during("Copying", || {
+        server::migration::migrate_to_volumes(&loaded.config, args.to_volumes.clone())
+    });
     let copied = copied.context("the data could not be moved; run the command again to continue, after `holdall check` if a part is damaged")?;
     say!(
         "{} rows and {} in parts were copied, and writes paused for {:.1} s. Start `holdall serve` with these volumes.",

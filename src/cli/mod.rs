@@ -1,9 +1,7 @@
 //! The command line: one file or folder per subcommand.
 //!
-//! Invariants: the exit code is 0 for success, 2 if the command line or the settings are not valid, and 1 for
-//! every other error. (`check`, `status` and `policy` use 1 for findings and 2 for all errors.
-//! `config check` uses 1 for every problem.
-//! `doctor` uses 1 for warnings and 2 for errors.)
+//! Invariants: `exit_codes` declares all exit codes, and `grammar_tests` the verbs and options that commands share.
+//! Spellings of a release stay valid, but are hidden from `--help`.
 //! All output passes `terminal`, which escapes control characters.
 //! An error is a single paragraph on standard error with the failed operation and all its causes.
 //!
@@ -19,12 +17,15 @@ mod bucket;
 mod check;
 mod children;
 mod config_file;
+mod confirmation;
 mod database;
 mod deployment_key;
 mod doctor;
 mod engines;
 mod event_target;
+mod exit_codes;
 mod export;
+mod help;
 mod human;
 mod import;
 mod input_output;
@@ -32,13 +33,16 @@ mod job;
 mod key;
 mod lost_database;
 mod manual;
+mod metadata;
 mod migrate;
 mod minio_server;
 mod policy;
+mod progress;
 mod refused_events;
 mod remote;
 mod replication;
 mod restore;
+mod secret;
 mod serve;
 mod settings;
 mod site;
@@ -50,18 +54,16 @@ mod trash;
 mod user;
 mod volume;
 
+use std::ffi::OsString;
 use std::process::ExitCode;
 
 use clap::CommandFactory as _;
+use clap::FromArgMatches as _;
 use clap::Parser;
 use clap::Subcommand;
 
-use holdall_core::config;
 use holdall_core::sys::allocator;
 use holdall_core::sys::os;
-
-/// Exit code if the command line or the settings are not valid.
-const USAGE: u8 = 2;
 
 /// S3-compatible object storage: durable when acknowledged, every byte checked when read.
 #[derive(Parser)]
@@ -79,7 +81,7 @@ enum Command {
     Server(minio_server::MinioServerArgs),
     /// Check the health and redundancy of a running server
     Status(status::StatusArgs),
-    /// Show the requests of a running server as they end
+    /// Show the requests of a running server as they complete
     Trace(trace::TraceArgs),
     /// Show and change the volumes of a running server
     Volume(volume::VolumeArgs),
@@ -89,19 +91,19 @@ enum Command {
     Bucket(bucket::BucketArgs),
     /// List, restore or delete the objects and buckets in the trash
     Trash(trash::TrashArgs),
-    /// Bring a bucket back to the state of a moment, from its trash and its versions
+    /// Restore a bucket to an earlier time, from its trash and its versions
     Restore(restore::RestoreArgs),
-    /// Save a running deployment to a folder or to a bucket of another server, and restore it
+    /// Back up a running deployment to a folder or a bucket, and restore it
     Backup(backup::BackupArgs),
-    /// Keep a second Holdall equal to this one, and let it take over
+    /// Keep a standby in sync with this deployment, and fail over to it
     Site(site::SiteArgs),
-    /// Resume the jobs that are held after a restore, a start on an old snapshot or a jump of the clock
+    /// Release the jobs that are held after a restore, an old snapshot or a clock jump
     Adopt(adopt::AdoptionArgs),
     /// Manage accounts: tenants with their own users and buckets
     Account(account::AccountArgs),
     /// Manage users
     User(user::UserArgs),
-    /// Create or update accounts, users, policies, keys, buckets and event targets from a file
+    /// Create or update identities, buckets and event targets from a file
     Apply(apply::ApplyArgs),
     /// Write identities and bucket settings in the form that `holdall apply` reads
     Export(export::ExportArgs),
@@ -109,22 +111,25 @@ enum Command {
     Key(key::KeyArgs),
     /// Manage the targets of event notifications
     EventTarget(event_target::EventTargetArgs),
+    /// Copy buckets to other S3 servers, and compare the copies
     Replication(replication::ReplicationArgs),
     /// Move the data of MinIO or another S3 server here
     Import(import::ImportArgs),
     /// Move the data of a running server to engines that several servers can share
     Migrate(migrate::MigrateArgs),
-    /// List the servers that share a database and a part store, adopt a restore, or hold deletions
+    /// List the servers in shared mode, adopt restored engines, or hold deletions
     Engines(engines::EnginesArgs),
     /// Spread the buckets of shared engines over several databases
     Database(database::DatabaseArgs),
-    /// Check the data of a stopped server or of shared engines, or rebuild lost metadata
+    /// Check the data of a stopped server or of shared engines
     Check(check::CheckArgs),
-    /// Rotate the key that encrypts stored secrets and objects
+    /// Recover a stopped deployment that has lost its metadata replicas
+    Metadata(metadata::MetadataArgs),
+    /// Rotate or give up the key that encrypts stored secrets and objects
     DeploymentKey(deployment_key::DeploymentKeyArgs),
     /// Check a configuration file, or show the settings in force
     Config(config_file::ConfigArgs),
-    /// Find problems of this machine, its settings and its server, and show what to change
+    /// Diagnose this machine, its settings and its server, and suggest corrections
     Doctor(doctor::DoctorArgs),
     /// Test whether policies allow a request, and show the deciding statement
     Policy(policy::PolicyArgs),
@@ -149,9 +154,9 @@ pub fn main() -> ExitCode {
     if std::env::args_os().any(|argument| argument == "--temporary") {
         os::avoid_huge_pages();
     }
-    // `parse` ends the process with exit code 2 if the arguments are not valid.
-    let arguments = minio_server::with_command_first(std::env::args_os().collect());
-    let outcome = match Cli::parse_from(arguments).command {
+    // This ends the process after `--help`, and with exit code 2 if the arguments are not valid.
+    let cli = parse(std::env::args_os().collect()).unwrap_or_else(|error| error.exit());
+    let outcome = match cli.command {
         Command::Serve(args) => serve::run(&args),
         Command::Server(args) => minio_server::run(&args),
         Command::Status(args) => return status::run(&args),
@@ -177,22 +182,34 @@ pub fn main() -> ExitCode {
         Command::Database(args) => database::run(&args),
         Command::DeploymentKey(args) => deployment_key::run(&args),
         Command::Check(args) => return check::run(&args),
+        Command::Metadata(args) => metadata::run(&args),
         Command::Config(args) => return config_file::run(&args),
         Command::Doctor(args) => return doctor::run(&args),
         Command::Policy(args) => return policy::run(&args),
         Command::Bench(args) => bench::run(args),
-        Command::Manual(args) => manual::run(&args, Cli::command()),
+        Command::Manual(args) => manual::run(&args, command()),
         #[cfg(feature = "select")]
         Command::SelectChild => children::select(),
         Command::ThumbnailChild => children::thumbnail(),
     };
-    exit_code(outcome)
+    exit_codes::of(outcome)
 }
 
-/// Returns the exit code of a command, and prints its error.
-fn exit_code(outcome: anyhow::Result<()>) -> ExitCode {
-    match outcome {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => input_output::fail(&error, if error.is::<config::Error>() { USAGE } else { 1 }),
-    }
+/// Returns the tree of all commands.
+fn command() -> clap::Command {
+    help::completed(Cli::command())
 }
+
+fn parse(arguments: Vec<OsString>) -> Result<Cli, clap::Error> {
+    let arguments = minio_server::with_command_first(arguments);
+    let mut command = restore::with_any_bucket_name(command(), &arguments);
+    let matches = command.try_get_matches_from_mut(arguments)?;
+    Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut command))
+}
+
+#[cfg(test)]
+mod grammar_tests;
+#[cfg(test)]
+mod reference_tests;
+#[cfg(test)]
+mod spelling_tests;

@@ -10,7 +10,9 @@ use anyhow::Context as _;
 use clap::Args;
 use clap::Subcommand;
 
-use super::input_output::fail;
+use super::exit_codes::FAILURE;
+use super::exit_codes::UNDECIDED;
+use super::exit_codes::fail;
 use super::input_output::read_file;
 use super::terminal;
 use holdall_core::base::AccountId;
@@ -35,11 +37,6 @@ use holdall_core::s3::name::BucketName;
 use holdall_core::sys::clock::Clock as _;
 use holdall_core::sys::clock::SystemClock;
 
-/// Exit code if the request is denied.
-const DENIED: u8 = 1;
-/// Exit code if the policies cannot be evaluated.
-const UNKNOWN: u8 = 2;
-
 /// Test policies
 #[derive(Debug, Args)]
 pub(super) struct PolicyArgs {
@@ -57,8 +54,6 @@ enum Command {
 #[command(after_help = "\
 This command needs no server. Condition keys without --context have no value: the request has no
 headers and no source address, and does not use TLS.
-
-Exit codes: 0 allowed, 1 denied, 2 a policy or an argument is not valid.
 
 Examples:
   holdall policy simulate --identity home.json \\
@@ -107,9 +102,9 @@ pub(super) fn run(args: &PolicyArgs) -> ExitCode {
     match simulate(args) {
         Ok((is_allowed, text)) => {
             terminal::print(text);
-            if is_allowed { ExitCode::SUCCESS } else { ExitCode::from(DENIED) }
+            if is_allowed { ExitCode::SUCCESS } else { ExitCode::from(FAILURE) }
         }
-        Err(error) => fail(&error, UNKNOWN),
+        Err(error) => fail(&error, UNDECIDED),
     }
 }
 

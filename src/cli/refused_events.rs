@@ -1,8 +1,9 @@
-//! `holdall event-target refused`, `retry` and `drop`: the events that a target has refused.
+//! `holdall event-target failures`, `retry` and `discard`: the events that a target has refused.
 
 use clap::Args;
 use serde_json::json;
 
+use super::confirmation::ConfirmationArgs;
 use super::event_target;
 use super::human;
 use super::remote::AdminClient;
@@ -94,15 +95,25 @@ pub(super) fn retry(
 }
 
 /// Deletes events.
-pub(super) fn drop_events(
+pub(super) fn discard(
     output: &RemoteArgs,
     remote: &mut AdminClient,
     args: &RefusedEventArgs,
+    confirmation: ConfirmationArgs,
 ) -> anyhow::Result<()> {
+    confirmation.ask("discard", || {
+        let mut count = 0;
+        args.send(remote, ("GET", "refused"), |events| count += events.len() as u64)?;
+        Ok(format!(
+            "This deletes {} that {} has not received.",
+            human::count(count, "event", "events"),
+            args.id
+        ))
+    })?;
     let mut count = 0;
     args.send(remote, ("DELETE", "refused"), |events| count += events.len() as u64)?;
     if count == 0 && (args.object.is_some() || args.event.is_some()) {
-        anyhow::bail!("no refused event matches; `holdall event-target refused {}` lists them", args.id);
+        anyhow::bail!("no refused event matches; `holdall event-target failures {}` lists them", args.id);
     }
     output.print(&json!({"count": count}), format!("Dropped {}.", human::count(count, "event", "events")))
 }

@@ -1,6 +1,5 @@
 //! `holdall replication`: copies buckets to other servers, and shows and compares the copies.
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -8,19 +7,21 @@ use anyhow::bail;
 use clap::Args;
 use clap::Subcommand;
 
+use super::confirmation::ConfirmationArgs;
 use super::human;
 use super::input_output::force_query;
 use super::job::parse_rate;
+use super::progress::ProgressLine;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
+use super::secret::SecretKeyArgs;
 use super::terminal::Lines;
 use super::terminal::say;
 use holdall_core::auth::sign::encoded;
 use holdall_core::base::Timestamp;
 use holdall_core::sys::clock::Clock as _;
 use holdall_core::sys::clock::SystemClock;
-use holdall_core::sys::disk::read_text_file;
 use holdall_core::sys::timer;
 use holdall_front::api::admin::replication_report::DroppedFailures;
 use holdall_front::api::admin::replication_report::ReplicationFailure;
@@ -42,7 +43,6 @@ const INTERVAL: Duration = Duration::from_millis(500);
 /// Number of looks in a row at a pass with an error after which the command ends.
 const FAILED_LOOKS_MAX: u32 = 20;
 
-/// Copy buckets to other S3 servers, and compare the copies
 #[derive(Debug, Args)]
 pub(super) struct ReplicationArgs {
     #[command(flatten)]
@@ -62,7 +62,7 @@ Examples:
   holdall replication add photos https://other.example.com/photos \\
       --access-key COPY --secret-key-file copy.secret
   holdall replication add photos https://s3.example.com/backup --target-region eu-central-1 \\
-      --access-key AKIA… --secret-key-env BACKUP_SECRET --new-only")]
+      --access-key AKIA… --secret-key-file backup.secret --new-only")]
     Add(Add),
     /// List all targets with the changes that wait for them
     #[command(after_help = "Examples:\n  holdall replication list\n  watch holdall replication list")]
@@ -78,14 +78,24 @@ Examples:
 The server tries refused changes again every minute, and at once after `holdall job start replication`.
 
 Examples:
-  holdall replication failures 3f9a1c07
-  holdall replication failures 3f9a1c07 --drop")]
+  holdall replication failures 3f9a1c07")]
     Failures {
         /// Id of the target
         id: String,
-        /// Give them up, and accept the differences of the last comparison; lifecycle rules can then delete these versions
-        #[arg(long)]
+        #[arg(long, hide = true)]
         drop: bool,
+    },
+    /// Give up the failed versions of a target, and accept the differences of the last comparison
+    #[command(after_help = "\
+Lifecycle rules can then delete these versions, although the target lacks them.
+
+Examples:
+  holdall replication discard 3f9a1c07")]
+    Discard {
+        /// Id of the target
+        id: String,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
     /// Remove a target and the rules that copy to it; the copies stay
     #[command(after_help = "Examples:\n  holdall replication remove 3f9a1c07")]
@@ -95,6 +105,8 @@ Examples:
         /// Remove it even if changes wait for it
         #[arg(long)]
         force: bool,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
     /// Copy everything that was never copied, such as objects that are older than the target
     #[command(after_help = "Examples:\n  holdall replication copy 3f9a1c07")]
@@ -104,9 +116,9 @@ Examples:
     },
     /// Compare both sides, and print the differences
     #[command(after_help = "\
-Compares the version ids, sizes, ETags, headers, metadata, tags and locks of all versions. The exit
-code is 1 if versions are missing at the target or different; with --repair, if no new copy can end
-a difference. Versions that only the target has are shown.
+Compares the version ids, sizes, ETags, headers, metadata, tags and locks of all versions. Versions
+that only the target has are shown, but are no difference. With --repair, only the differences that
+no new copy can resolve count for the exit code.
 
 Examples:
   holdall replication verify 3f9a1c07
@@ -114,15 +126,18 @@ Examples:
     Verify {
         /// Id of the target
         id: String,
-        /// Copy missing and different versions again
+        /// Copy missing and different versions again, which replaces the different ones at the target
         #[arg(long)]
         repair: bool,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
     /// Limit the bytes per second that this server sends to all targets; takes effect at once and is permanent
     #[command(
-        after_help = "Examples:\n  holdall replication limit 10MiB\n  holdall replication limit unlimited"
+        alias = "limit",
+        after_help = "Examples:\n  holdall replication rate 10MiB\n  holdall replication rate unlimited"
     )]
-    Limit {
+    Rate {
         /// Bytes per second, such as 10MiB, or unlimited
         #[arg(value_parser = parse_rate)]
         rate: u64,
@@ -140,7 +155,7 @@ struct Add {
     #[arg(long, value_name = "ID")]
     access_key: String,
     #[command(flatten)]
-    secret: SecretKey,
+    secret: SecretKeyArgs,
     /// Region of the other server
     #[arg(long, value_name = "NAME", default_value = "us-east-1")]
     target_region: String,
@@ -155,32 +170,13 @@ struct Add {
     new_only: bool,
 }
 
-#[derive(Debug, Args)]
-#[group(multiple = false)]
-struct SecretKey {
-    /// File with the secret key
-    #[arg(long, value_name = "FILE")]
-    secret_key_file: Option<PathBuf>,
-    /// Environment variable with the secret key
-    #[arg(long, value_name = "VARIABLE")]
-    secret_key_env: Option<String>,
-}
-
 impl Add {
     fn document(&self) -> anyhow::Result<NewReplicationTarget> {
-        let secret_key = match (&self.secret.secret_key_file, &self.secret.secret_key_env) {
-            (Some(file), _) => read_text_file(file)?.trim_end().to_owned(),
-            (None, Some(variable)) => {
-                std::env::var(variable).with_context(|| format!("the variable {variable} cannot be read"))?
-            }
-            (None, None) if holdall_core::config::names_credential_source(&self.access_key) => String::new(),
-            (None, None) => bail!("the secret key is missing; use --secret-key-file or --secret-key-env"),
-        };
         Ok(NewReplicationTarget {
             bucket: self.bucket.clone(),
             url: self.url.clone(),
             access_key: self.access_key.clone(),
-            secret_key,
+            secret_key: self.secret.read(Some(&self.access_key))?,
             region: Some(self.target_region.clone()),
             prefix: self.prefix.clone(),
             deletes: self.deletes,
@@ -195,24 +191,33 @@ impl Add {
 /// The server cannot be reached or rejects the request, or both sides are different.
 pub(super) fn run(args: &ReplicationArgs) -> anyhow::Result<()> {
     let mut remote = AdminClient::new(&args.remote)?;
-    let place = |id: &str| format!("{TARGETS}/{}", encoded(id));
     let targets: TargetReports = match &args.command {
         Command::List => remote.get(TARGETS)?,
         Command::Add(add) => remote.change("POST", TARGETS, Some(&add.document()?))?,
         Command::Check { id } => remote.change("POST", &format!("{}/check", place(id)), NOTHING)?,
         Command::Copy { id } => pass(&mut remote, id, NewReplicationPass { compare: false, repair: false })?,
-        Command::Verify { id, repair } => {
-            pass(&mut remote, id, NewReplicationPass { compare: true, repair: *repair })?
+        Command::Verify { id, repair, confirmation } => {
+            let repair = *repair && !confirmation.dry_run;
+            if repair {
+                confirmation
+                    .ask("repair", || warning(&mut remote, id, "replaces the versions that differ at"))?;
+            }
+            pass(&mut remote, id, NewReplicationPass { compare: true, repair })?
         }
-        Command::Failures { id, drop } => {
-            return failures(&args.remote, &mut remote, &format!("{}/failures", place(id)), *drop);
+        Command::Failures { id, drop: false } => return failures(&args.remote, &mut remote, id),
+        Command::Failures { id, drop: true } => return discard(&args.remote, &mut remote, id),
+        Command::Discard { id, confirmation } => {
+            confirmation
+                .ask("discard", || warning(&mut remote, id, "gives up the versions that failed to reach"))?;
+            return discard(&args.remote, &mut remote, id);
         }
-        Command::Remove { id, force } => {
+        Command::Remove { id, force, confirmation } => {
+            confirmation.ask("remove", || warning(&mut remote, id, "deletes the rules and the queue for"))?;
             remote.delete(&place(id), force_query(*force))?;
             say!("Removed the target {id}. Its copies stay.");
             return Ok(());
         }
-        Command::Limit { rate } => {
+        Command::Rate { rate } => {
             let body = Rate { bytes_per_second: *rate };
             let job: Job = remote.change("PUT", "/admin/v1/jobs/replication/rate", Some(&body))?;
             let text = match job.rate_bytes_per_second {
@@ -228,28 +233,51 @@ pub(super) fn run(args: &ReplicationArgs) -> anyhow::Result<()> {
     };
     args.remote.print(&targets, text)?;
     match (&args.command, targets.targets.first()) {
-        (Command::Verify { repair: false, .. }, Some(report)) if differences(report) > 0 => {
+        (Command::Verify { repair, confirmation, .. }, Some(report))
+            if (!repair || confirmation.dry_run) && differences(report) > 0 =>
+        {
             bail!("both sides are different")
         }
         (Command::Verify { id, .. }, Some(report)) if report.differences > 0 => bail!(
-            "no repair ends {}; `holdall replication failures {id} --drop` accepts that",
+            "no repair can resolve {}; `holdall replication discard {id}` accepts that",
             human::count(report.differences, "difference", "differences")
         ),
         _ => Ok(()),
     }
 }
 
-/// Lists the failures of a target, or drops them.
-fn failures(args: &RemoteArgs, remote: &mut AdminClient, place: &str, drops: bool) -> anyhow::Result<()> {
-    if drops {
-        let dropped: DroppedFailures = remote.change("DELETE", place, NOTHING)?;
-        let changes = human::count(dropped.dropped, "change", "changes");
-        return args.print(
-            &dropped,
-            format!("Dropped {changes}, and accepted the differences of the last comparison. A later comparison finds them again."),
-        );
-    }
-    let list: ReplicationFailures = remote.get(place)?;
+/// Returns the path of a target in the admin API.
+fn place(id: &str) -> String {
+    format!("{TARGETS}/{}", encoded(id))
+}
+
+/// Says that the command does `action` to a target, and how much waits for it.
+fn warning(remote: &mut AdminClient, id: &str, action: &str) -> anyhow::Result<String> {
+    let all: TargetReports = remote.get(TARGETS)?;
+    let report = all.targets.iter().find(|report| report.target.id == id);
+    let TargetReport { target, skipped, .. } = report.with_context(|| format!("there is no target {id}"))?;
+    Ok(format!(
+        "This {action} {}, the target of {}. Changes: {} waiting, {} refused, {skipped} skipped.",
+        target.url,
+        target.bucket,
+        target.waiting.saturating_sub(target.refused),
+        target.refused
+    ))
+}
+
+/// Gives up the failures of a target.
+fn discard(args: &RemoteArgs, remote: &mut AdminClient, id: &str) -> anyhow::Result<()> {
+    let dropped: DroppedFailures = remote.change("DELETE", &format!("{}/failures", place(id)), NOTHING)?;
+    let changes = human::count(dropped.dropped, "change", "changes");
+    args.print(
+        &dropped,
+        format!("Dropped {changes}, and accepted the differences of the last comparison. A later comparison finds them again."),
+    )
+}
+
+/// Lists the failures of a target.
+fn failures(args: &RemoteArgs, remote: &mut AdminClient, id: &str) -> anyhow::Result<()> {
+    let list: ReplicationFailures = remote.get(&format!("{}/failures", place(id)))?;
     let row = |failure: &ReplicationFailure| {
         let state = if failure.retried { "refused" } else { "skipped" };
         vec![failure.key.clone(), failure.version.clone(), state.to_owned(), failure.reason.clone()]
@@ -264,21 +292,21 @@ fn failures(args: &RemoteArgs, remote: &mut AdminClient, place: &str, drops: boo
 
 /// Runs a pass over the bucket of a target, and waits for its end.
 fn pass(remote: &mut AdminClient, id: &str, pass: NewReplicationPass) -> anyhow::Result<TargetReports> {
-    let place = format!("{TARGETS}/{}/passes", encoded(id));
-    let _: TargetReports = remote.change("POST", &place, Some(&pass))?;
-    let mut failed_looks = 0;
+    let _: TargetReports = remote.change("POST", &format!("{}/passes", place(id)), Some(&pass))?;
+    let (progress, mut failed_looks) = (ProgressLine::start("Reading the bucket"), 0);
     loop {
         timer::block_for(INTERVAL);
         let mut now: TargetReports = remote.get(TARGETS)?;
         now.targets.retain(|report| report.target.id == id);
         let Some(report) = now.targets.first() else { bail!("the target {id} was removed") };
-        if report.target.pass.as_ref().is_none_or(|pass| pass.ended.is_some()) {
-            return Ok(now);
+        match report.target.pass.as_ref().filter(|pass| pass.ended.is_none()) {
+            Some(pass) => progress.report(&format!("{} versions checked", pass.checked)),
+            None => return Ok(now),
         }
         failed_looks = if report.pass_error.is_some() { failed_looks + 1 } else { 0 };
         if let Some(reason) = report.pass_error.as_ref().filter(|_| failed_looks > FAILED_LOOKS_MAX) {
             bail!(
-                "the pass cannot go on: {reason}. The server continues it when it can, and `holdall replication list --json` shows the result"
+                "the pass cannot continue: {reason}. The server continues it when it can, and `holdall replication list --json` shows the result"
             );
         }
     }

@@ -1,13 +1,16 @@
 //! `holdall restore`: brings a bucket back to the state of a moment, and shows the restores.
 
+use std::ffi::OsString;
 use std::time::Duration;
 
 use anyhow::bail;
 use anyhow::ensure;
+use clap::ArgGroup;
 use clap::Args;
+use clap::Subcommand;
 
-use super::input_output::confirm;
-use super::input_output::show_progress;
+use super::confirmation::ConfirmationArgs;
+use super::progress::ProgressLine;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
@@ -31,25 +34,32 @@ const EXAMPLES_MAX: usize = 10;
 /// Time between two questions for the progress of a job.
 pub(super) const POLL: Duration = Duration::from_millis(200);
 
-/// Bring a bucket back to the state of a moment, from its trash and its versions
 #[derive(Debug, Args)]
+#[command(subcommand_negates_reqs = true, disable_help_subcommand = true)]
+#[command(group = ArgGroup::new("time").args(["as_of", "to"]))]
+#[command(
+    override_usage = "holdall restore [OPTIONS] <BUCKET[/PREFIX]> --as-of <TIME>\n       holdall restore <COMMAND>"
+)]
 #[command(after_help = "\
-The command shows what it will do, and asks. The server then restores in the background, also after a restart or Ctrl-C.
+The command shows its plan, and asks. The server then restores in the background, also after a restart or Ctrl-C.
 Nothing is lost: what a restore replaces goes to the trash or stays as a version, so another restore undoes it.
 
 Examples:
-  holdall restore photos --to 2h                      # as it was two hours ago; also for a deleted bucket
-  holdall restore photos/2026/ --to 2026-05-01T14:30:00+02:00
-  holdall restore photos --to 1d --into photos-old    # leave the bucket as it is
-  holdall restore --list")]
+  holdall restore photos --as-of 2h                      # as it was two hours ago; also for a deleted bucket
+  holdall restore photos/2026/ --as-of 2026-05-01T14:30:00+02:00
+  holdall restore photos --as-of 1d --into photos-old    # leave the bucket as it is")]
 pub(super) struct RestoreArgs {
     #[command(flatten)]
     remote: RemoteArgs,
-    /// Bucket, and the beginning of the keys
-    #[arg(value_name = "BUCKET[/PREFIX]", required_unless_present_any = ["list", "cancel"], requires = "to", help_heading = None)]
+    #[command(subcommand)]
+    command: Option<RestoreCommand>,
+    /// Bucket, and a prefix of the keys
+    #[arg(value_name = "BUCKET[/PREFIX]", required_unless_present_any = ["list", "cancel"], help_heading = None)]
     place: Option<String>,
     /// A date with its zone, or a duration before now such as 2h
-    #[arg(long, value_name = "TIME", help_heading = None)]
+    #[arg(long, value_name = "TIME", required_unless_present_any = ["to", "list", "cancel"], help_heading = None)]
+    as_of: Option<String>,
+    #[arg(long, value_name = "TIME", hide = true)]
     to: Option<String>,
     /// Restore into a new bucket with this name
     #[arg(long, value_name = "BUCKET", help_heading = None)]
@@ -57,41 +67,71 @@ pub(super) struct RestoreArgs {
     /// Also restore the policy, the lifecycle rules and the other settings of the bucket
     #[arg(long, conflicts_with = "into", help_heading = None)]
     settings: bool,
-    /// Only show what the restore would do
-    #[arg(long, conflicts_with = "yes", help_heading = None)]
-    dry_run: bool,
-    /// Do not ask for confirmation
-    #[arg(long, help_heading = None)]
-    yes: bool,
-    /// List the running restores, and the last ones that have ended
-    #[arg(long, conflicts_with_all = ["place", "cancel"], help_heading = None)]
+    #[command(flatten)]
+    confirmation: ConfirmationArgs,
+    #[arg(long, conflicts_with_all = ["place", "cancel"], hide = true)]
     list: bool,
-    /// Stop a running restore
-    #[arg(long, value_name = "ID", conflicts_with = "place", help_heading = None)]
+    #[arg(long, value_name = "ID", conflicts_with = "place", hide = true)]
     cancel: Option<String>,
+}
+
+#[derive(Debug, Subcommand)]
+enum RestoreCommand {
+    /// List the running restores and the most recent ones
+    #[command(after_help = "Examples:\n  holdall restore list")]
+    List,
+    /// Stop a running restore
+    #[command(after_help = "Examples:\n  holdall restore cancel 3f9a1c07")]
+    Cancel {
+        /// Id of the restore
+        id: String,
+    },
+}
+
+/// Makes `list` and `cancel` names of buckets if the command line has a time to restore.
+pub(super) fn with_any_bucket_name(command: clap::Command, arguments: &[OsString]) -> clap::Command {
+    let is_time = |argument: &OsString| {
+        matches!(argument.to_str().and_then(|text| text.split('=').next()), Some("--as-of" | "--to"))
+    };
+    if arguments.get(1).is_none_or(|first| first != "restore") || !arguments.iter().any(is_time) {
+        return command;
+    }
+    // No bucket begins with a slash.
+    command.mut_subcommand("restore", |restore| {
+        restore
+            .mut_subcommand("list", |list| list.name("/list").hide(true))
+            .mut_subcommand("cancel", |cancel| cancel.name("/cancel").hide(true))
+    })
 }
 
 /// Runs `holdall restore`.
 pub(super) fn run(args: &RestoreArgs) -> anyhow::Result<()> {
     let mut remote = AdminClient::new(&args.remote)?;
-    if let Some(id) = &args.cancel {
-        let restore: RestoreDocument =
-            remote.change("DELETE", &format!("/admin/v1/restores/{}", encoded(id)), NOTHING)?;
-        return args.remote.print(&restore, format!("The restore {id} is stopping."));
+    match (&args.command, &args.cancel, args.place.as_ref().zip(args.as_of.as_ref().or(args.to.as_ref()))) {
+        (Some(RestoreCommand::Cancel { id }), ..) | (None, Some(id), _) => {
+            ensure!(!args.confirmation.dry_run, "--dry-run applies only to the start of a restore");
+            let restore: RestoreDocument =
+                remote.change("DELETE", &format!("/admin/v1/restores/{}", encoded(id)), NOTHING)?;
+            args.remote.print(&restore, format!("The restore {id} is stopping."))
+        }
+        (None, None, Some((place, time))) => start(&mut remote, args, place, time),
+        _ => {
+            let list: RestoreList = remote.get("/admin/v1/restores")?;
+            args.remote.print(&list, table(&list.restores))
+        }
     }
-    let (Some(place), Some(to)) = (&args.place, &args.to) else {
-        let list: RestoreList = remote.get("/admin/v1/restores")?;
-        return args.remote.print(&list, table(&list.restores));
-    };
+}
+
+fn start(remote: &mut AdminClient, args: &RestoreArgs, place: &str, time: &str) -> anyhow::Result<()> {
     let (bucket, prefix) = split_place(place);
     let mut request = NewRestore {
-        to: to.clone(),
+        to: time.to_owned(),
         prefix: prefix.to_owned(),
         into: args.into.clone(),
         settings: args.settings,
         after: None,
     };
-    let plan = preview(&mut remote, &bucket, &mut request)?;
+    let plan = preview(remote, &bucket, &mut request)?;
     ensure!(
         plan.counts.keys > 0 || prefix.is_empty(),
         "no key begins with {prefix:?}, neither in the bucket nor in its trash"
@@ -100,17 +140,20 @@ pub(super) fn run(args: &RestoreArgs) -> anyhow::Result<()> {
     let has_work = plan.counts.restored + plan.counts.removed + plan.counts.failed > 0
         || plan.creates_bucket
         || args.settings;
-    if args.dry_run || !has_work {
+    if args.confirmation.dry_run || !has_work {
         return args.remote.print(&plan, text);
     }
     if !args.remote.json {
         terminal::print(text);
     }
-    confirm(args.yes, "restore", "")?;
+    args.confirmation.require("restore", "")?;
     let started: RestoreDocument = remote.change("POST", &format!("{bucket}/restores"), Some(&request))?;
     let settings = if args.settings { " --settings" } else { "" };
-    let undo = format!("To undo it: holdall restore {} --to {}{settings}", quoted(place), started.started);
-    follow(&mut remote, &args.remote, started, (!plan.creates_bucket).then_some(undo))
+    // A script that reads this line finds the spelling that it has used.
+    let option = if args.to.is_some() { "--to" } else { "--as-of" };
+    let undo =
+        format!("To undo it: holdall restore {} {option} {}{settings}", quoted(place), started.started);
+    follow(remote, &args.remote, started, plan.counts.keys, (!plan.creates_bucket).then_some(undo))
 }
 
 /// Notes that a plan shows.
@@ -125,11 +168,13 @@ fn preview(
     let path = format!("{bucket}/restore-preview");
     let mut all: RestorePreview = remote.change("POST", &path, Some(&*request))?;
     request.to.clone_from(&all.to);
+    let progress = ProgressLine::start("Planning");
     while let Some(after) = all.next.take() {
-        show_progress(&format!("{} keys checked", all.counts.keys));
+        progress.report(&format!("{} keys checked", all.counts.keys));
         let page: RestorePreview =
             remote.change("POST", &path, Some(&NewRestore { after: Some(after), ..request.clone() }))?;
         add_counts(&mut all.counts, page.counts);
+        all.expiring += page.expiring;
         for (all, more) in [
             (&mut all.restored, page.restored),
             (&mut all.removed, page.removed),
@@ -180,25 +225,40 @@ fn describe(plan: &RestorePreview, place: &str, into: Option<&str>) -> Lines {
         text.push("No object needs a change.");
     }
     plan.notes.iter().for_each(|note| text.push(format_args!("Note: {note}.")));
+    warn_of_expiry(&mut text, plan.expiring);
     text
 }
 
-/// Waits for the end of a restore, and prints its result and the way to undo it.
+fn warn_of_expiry(text: &mut Lines, expiring: u64) {
+    if expiring > 0 {
+        text.push(format_args!(
+            "Warning: lifecycle rules can delete {} again within a day. Change the rules, or restore with --into, which copies no rules.",
+            human::count(expiring, "restored version", "restored versions")
+        ));
+    }
+}
+
+/// Waits for the end of a restore, and prints its result and the way to undo it. `keys` is 0 if their number is unknown.
 pub(super) fn follow(
     remote: &mut AdminClient,
     options: &RemoteArgs,
     mut restore: RestoreDocument,
+    keys: u64,
     undo: Option<String>,
 ) -> anyhow::Result<()> {
     say_aside!(
-        "The restore {} is running. It goes on if this command ends; `holdall restore --list` shows it.",
+        "The restore {} is running. It continues if you interrupt this command; `holdall restore list` shows it.",
         restore.id
     );
-    let mut obstacle = None;
+    let (progress, mut obstacle) = (ProgressLine::start("Restoring"), None);
     while restore.state == "running" {
         timer::block_for(POLL);
         restore = remote.get(&format!("/admin/v1/restores/{}", restore.id))?;
-        show_progress(&format!("{} keys checked, {} restored", restore.counts.keys, restore.counts.restored));
+        progress.report_share(
+            restore.counts.keys,
+            keys,
+            &format!("{} keys checked, {} restored", restore.counts.keys, restore.counts.restored),
+        );
         report_obstacle(remote, "restore", &mut obstacle)?;
     }
     let (mut text, counts) = (Lines::default(), restore.counts);
@@ -209,6 +269,13 @@ pub(super) fn follow(
             restore.bucket, counts.removed
         ));
     }
+    if restore.kept > 0 {
+        text.push(format_args!(
+            "Skipped {} that clients changed during the restore. Run it again to undo those changes too.",
+            human::count(restore.kept, "key", "keys")
+        ));
+    }
+    warn_of_expiry(&mut text, restore.expiring);
     restore.failures.iter().for_each(|failure| text.push(format_args!("Not restored: {failure}")));
     undo.into_iter().for_each(|undo| text.push(undo));
     options.print(&restore, text)?;

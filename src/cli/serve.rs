@@ -14,6 +14,7 @@ use tokio::signal::unix::SignalKind;
 use tokio::signal::unix::signal;
 
 use super::address_file;
+use super::exit_codes::SECOND_SIGNAL;
 use super::settings;
 use super::temporary;
 use super::terminal;
@@ -37,9 +38,6 @@ use holdall_core::sys::timer;
 /// Time between two checks whether the parent process has ended.
 const PARENT_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Exit code if a second signal ends the process at once. It is the value that a shell reports for SIGTERM.
-const SECOND_SIGNAL: i32 = 128 + 15;
-
 /// Signals within this time after the first count as the same signal: a terminal, `make` and `timeout` send a
 /// signal both to the process and to its process group.
 const SAME_SIGNAL: Duration = Duration::from_secs(1);
@@ -55,7 +53,7 @@ pub(super) struct ServeCommand {
     /// it prints one line of JSON with endpoint, access_key and secret_key
     #[arg(long, conflicts_with_all = ["trial", "volumes"])]
     temporary: bool,
-    /// Stop when the parent process ends, or the process with this id
+    /// Stop when the parent process exits, or the process with this id
     #[arg(long, value_name = "PID", require_equals = true, value_parser = clap::value_parser!(i32).range(1..))]
     end_with_parent: Option<Option<i32>>,
 }
@@ -83,9 +81,7 @@ After SIGHUP, the server reads its settings and certificates again, and logs for
 whether it applies now or after a restart.
 
 After SIGTERM or SIGINT, running requests can finish (listen.shutdown_grace, 30s). A second signal
-ends the server at once.
-Exit codes: 0 stopped by a signal, 143 ended at once by a second signal, 1 could not start, 2 invalid
-settings.
+stops the server at once.
 
 Examples:
   holdall serve
@@ -109,7 +105,7 @@ pub(super) struct ServeArgs {
     /// Address and port of the console, or off [default: 127.0.0.1:9002] [env: HOLDALL_CONSOLE_ADDRESS]
     #[arg(long, value_name = "IP:PORT")]
     console_address: Option<String>,
-    /// Address of the whole site: under its host name, the S3 listener also serves the console, share links and WebDAV
+    /// Public address of the service: under its host name, the S3 listener also serves the console, share links and WebDAV
     /// [default: none] [env: HOLDALL_PUBLIC_URL]
     #[arg(long, value_name = "URL")]
     public_url: Option<String>,
@@ -146,7 +142,7 @@ pub(super) struct ServeArgs {
     #[arg(long, value_name = "strict|relaxed")]
     durability: Option<String>,
     /// Create a new deployment also where the server remembers one and the directories are empty: the old data
-    /// is gone for good, and its disks are not just unmounted [default: false] [env: HOLDALL_NEW_DEPLOYMENT]
+    /// is permanently lost, and its disks are not just unmounted [default: false] [env: HOLDALL_NEW_DEPLOYMENT]
     #[arg(long)]
     new_deployment: bool,
     /// Region of all buckets [default: us-east-1] [env: HOLDALL_REGION]
@@ -329,7 +325,7 @@ fn serve(
         }
         tracing::warn!(signal = name, "second signal: ending at once");
         remove_temporary_directory();
-        holdall_core::sys::exit::with(SECOND_SIGNAL);
+        holdall_core::sys::exit::with(SECOND_SIGNAL.into());
     });
     runtime.block_on(running.stop());
     tracing::info!("stopped");

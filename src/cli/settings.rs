@@ -35,8 +35,14 @@ pub(super) fn sources(file: Option<&PathBuf>, flags: Vec<(&'static str, Vec<Stri
 /// Returns the sources for a command that has no admin listener. `HOLDALL_ADMIN_ADDRESS` can then be the URL of a server.
 pub(super) fn without_listener(file: Option<&PathBuf>, flags: Vec<(&'static str, Vec<String>)>) -> Sources {
     let mut sources = sources(file, flags);
-    sources.environment.retain(|(name, _)| name != "HOLDALL_ADMIN_ADDRESS");
+    let names = ["HOLDALL_ADMIN_ADDRESS", "HOLDALL_LISTEN_ADMIN_ADDRESS"];
+    sources.environment.retain(|(name, _)| !names.contains(&name.as_str()));
     sources
+}
+
+/// Returns the text of the variable of a setting, under either of its names.
+pub(super) fn variable(key: &str) -> Option<String> {
+    holdall_core::config::setting_variable(key, |name| std::env::var(name).ok()).map(|(_, text)| text)
 }
 
 /// Returns the path in `HOLDALL_CONFIG`. Quotation marks around it are removed, unless they are part of the name of an

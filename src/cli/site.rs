@@ -7,9 +7,10 @@ use anyhow::ensure;
 use clap::Args;
 use clap::Subcommand;
 
+use super::confirmation::ConfirmationArgs;
 use super::export;
 use super::input_output::force_query;
-use super::input_output::show_progress;
+use super::progress::ProgressLine;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
@@ -27,11 +28,10 @@ use holdall_front::api::admin::recovery::wire::SiteDocument;
 use holdall_front::api::admin::wire::Redundancy;
 use holdall_store::store::records::SiteRole;
 
-/// Keep a second Holdall equal to this one, and let it take over
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Both sites need the same root credentials and the same HOLDALL_MASTER_KEY, if you use one. URL is the admin listener of the other
-site, so that must listen on an address that this site reaches. docs/guides/second-site.md has all steps.
+site, which must listen on an address that this site reaches. docs/guides/second-site.md describes all steps.
 
 Examples:
   holdall site add https://b.example.com:9001    # on the primary
@@ -57,22 +57,29 @@ enum SiteCommand {
         /// Return as soon as the copy has begun
         #[arg(long)]
         no_wait: bool,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
     /// Show the role of this site, and the lag of the standby
     #[command(
         after_help = "Examples:\n  holdall site status\n  holdall site status --json | jq .lag_seconds"
     )]
     Status,
-    /// Make this standby the primary. If the old primary answers, it hands over without a loss
+    /// Make this standby the primary. If the old primary answers, it hands over without data loss
     #[command(after_help = "Examples:\n  holdall site promote")]
     Promote {
         /// Do not wait for the old primary, and accept an incomplete copy
         #[arg(long)]
         force: bool,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
     /// Stop copying to the standby
     #[command(after_help = "Examples:\n  holdall site remove")]
-    Remove,
+    Remove {
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
+    },
 }
 
 /// Runs `holdall site`.
@@ -80,32 +87,27 @@ pub(super) fn run(args: &SiteArgs) -> anyhow::Result<()> {
     let mut remote = AdminClient::new(&args.remote)?;
     let site: SiteDocument = match &args.command {
         SiteCommand::Status => remote.get("/admin/v1/site")?,
-        SiteCommand::Remove => remote.change("DELETE", "/admin/v1/site/standby", NOTHING)?,
-        SiteCommand::Promote { force } => return promote(&mut remote, &args.remote, *force),
-        SiteCommand::Add { url, force, no_wait } => {
+        SiteCommand::Remove { confirmation } => {
+            confirmation.ask("remove", || warning(&mut remote, "This stops all copying to the standby."))?;
+            remote.change("DELETE", "/admin/v1/site/standby", NOTHING)?
+        }
+        SiteCommand::Promote { force, confirmation } => {
+            let action = "This makes it the primary. If the old primary does not hand over, its latest writes are missing here.";
+            confirmation.ask("promote", || warning(&mut remote, action))?;
+            return promote(&mut remote, &args.remote, *force);
+        }
+        SiteCommand::Add { url, force, no_wait, confirmation } => {
             let request = NewStandby { url: url.trim_end_matches('/').to_owned(), force: *force };
-            let has_written = save_identities(&args.remote, &remote.get("/admin/v1/site")?, &request)?;
+            let has_written =
+                save_identities(&args.remote, &remote.get("/admin/v1/site")?, &request, *confirmation)?;
             let mut site: SiteDocument = remote.change("PUT", "/admin/v1/site/standby", Some(&request))?;
             if url.starts_with("http://") {
                 say_aside!(
                     "holdall: objects and metadata travel unencrypted to {url}; use https:// unless the network is private"
                 );
             }
-            let mut obstacle = None;
             if !no_wait {
-                say_aside!(
-                    "Copying. A new standby first restarts, so one error of the connection is normal."
-                );
-            }
-            while !no_wait && !site.complete && site.standby.is_some() {
-                timer::block_for(POLL);
-                let job = report_obstacle(&mut remote, "site", &mut obstacle)?;
-                show_progress(&format!(
-                    "{} rows compared, {} sent",
-                    job.done_items,
-                    human::size(job.done_bytes)
-                ));
-                site = remote.get("/admin/v1/site")?;
+                site = await_copy(&mut remote, site)?;
             }
             ensure!(site.standby.is_some(), "the standby was removed or promoted before it had all data");
             if has_written {
@@ -119,19 +121,46 @@ pub(super) fn run(args: &SiteArgs) -> anyhow::Result<()> {
     args.remote.print(&site, describe(&site))
 }
 
+/// Returns the state of this site, followed by the action of the command.
+fn warning(remote: &mut AdminClient, action: &str) -> anyhow::Result<String> {
+    Ok(format!("This site: {}. {action}", describe(&remote.get("/admin/v1/site")?)))
+}
+
+/// Waits until the standby has all data, or is no standby any more.
+fn await_copy(remote: &mut AdminClient, mut site: SiteDocument) -> anyhow::Result<SiteDocument> {
+    say_aside!("Copying. A new standby first restarts, so one error of the connection is normal.");
+    let (progress, mut obstacle) = (ProgressLine::start("Copying"), None);
+    while !site.complete && site.standby.is_some() {
+        timer::block_for(POLL);
+        let job = report_obstacle(remote, "site", &mut obstacle)?;
+        let text = format!("{} rows compared, {} sent", job.done_items, human::size(job.done_bytes));
+        progress.report_share(job.done_items, job.total_items, &text);
+        site = remote.get("/admin/v1/site")?;
+    }
+    Ok(site)
+}
+
 /// Saves the identities and settings of a site that has accepted writes, because it loses those that only it has.
 /// Returns `false` for any other site, and for one that will refuse to become the standby.
-fn save_identities(options: &RemoteArgs, own: &SiteDocument, request: &NewStandby) -> anyhow::Result<bool> {
+fn save_identities(
+    options: &RemoteArgs,
+    own: &SiteDocument,
+    request: &NewStandby,
+    confirmation: ConfirmationArgs,
+) -> anyhow::Result<bool> {
     let is_url = request.url.starts_with("http://") || request.url.starts_with("https://");
     ensure!(is_url, "the URL of a site begins with https:// or http://, and names its admin listener");
-    let mut other = AdminClient::new(&options.at(&request.url))?;
+    let mut other = AdminClient::new(&options.at(&request.url)?)?;
     let site: SiteDocument = other
         .get("/admin/v1/site")
         .context("the other site must answer, and have the same root credentials")?;
     let is_older = site.role == SiteRole::Retired || (1..own.term).contains(&site.term);
     let is_replaced =
         own.role == SiteRole::Primary && (request.force || site.role != SiteRole::Standby && is_older);
-    if is_replaced {
+    if is_replaced || confirmation.dry_run {
+        let loss =
+            if is_replaced { " The data, users and settings of this site replace its own." } else { "" };
+        confirmation.ask("replace", || Ok(format!("This makes {} the standby.{loss}", request.url)))?;
         let folder = PathBuf::from(format!("holdall-site-{}", SystemClock.now().as_millis()));
         export::into_folder(&mut other, &folder)
             .context("the identities of the other site could not be saved, so nothing was changed")?;
@@ -160,7 +189,7 @@ fn promote(remote: &mut AdminClient, options: &RemoteArgs, force: bool) -> anyho
     text.push("This site is the primary, and accepts writes.");
     if let Some(missed) = promotion.missed_seconds {
         text.push(format_args!("The old primary has not handed over. Its writes of the last {missed:.0} seconds may be missing here."));
-        text.push("It goes on accepting writes until it reaches this site, so send all clients here.");
+        text.push("It continues to accept writes until it reaches this site, so send all clients here.");
         text.push("If you have revoked access, locked objects or rotated the key there in that time, repeat it here.");
     }
     if remote.get::<Redundancy>("/admin/v1/redundancy").is_ok_and(|redundancy| redundancy.lost > 0) {
@@ -176,7 +205,8 @@ fn promote(remote: &mut AdminClient, options: &RemoteArgs, force: bool) -> anyho
 /// Describes a site in one line.
 pub(super) fn describe(site: &SiteDocument) -> String {
     let lag = match site.lag_seconds {
-        Some(seconds) if site.complete => format!("lag {seconds:.1} s"),
+        Some(seconds) if site.complete && site.gaps.is_empty() => format!("lag {seconds:.1} s"),
+        Some(seconds) if site.complete => format!("lag {seconds:.1} s; {}", site.gaps.join("; ")),
         Some(seconds) => format!("not all data is copied yet; lag {seconds:.0} s"),
         None => String::new(),
     };

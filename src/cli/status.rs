@@ -7,9 +7,11 @@ use clap::Args;
 
 use super::engines;
 use super::event_target;
+use super::exit_codes::FAILURE;
+use super::exit_codes::UNDECIDED;
+use super::exit_codes::fail;
 use super::human;
 use super::human::count;
-use super::input_output::fail;
 use super::job;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
@@ -30,16 +32,9 @@ use holdall_front::api::admin::wire::Redundancy;
 use holdall_front::api::admin::wire::Status;
 use holdall_store::store::DamagedPart;
 
-/// Exit code if the server has a problem.
-const DEGRADED: u8 = 1;
-/// Exit code if the status is unknown.
-const UNKNOWN: u8 = 2;
-
 /// Check the health and redundancy of a running server
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Exit codes: 0 healthy, 1 degraded, 2 unknown (no reply, wrong credentials).
-
 Examples:
   holdall status
   holdall status --json | jq .reasons
@@ -51,7 +46,7 @@ pub(super) struct StatusArgs {
 
 /// Runs `holdall status`.
 pub(super) fn run(args: &StatusArgs) -> ExitCode {
-    show(args).unwrap_or_else(|error| fail(&error, UNKNOWN))
+    show(args).unwrap_or_else(|error| fail(&error, UNDECIDED))
 }
 
 fn show(args: &StatusArgs) -> anyhow::Result<ExitCode> {
@@ -64,7 +59,7 @@ fn show(args: &StatusArgs) -> anyhow::Result<ExitCode> {
     full.recovery.iter().for_each(|report| add_recovery(&mut text, report, now));
     add_components(&mut text, &full.components);
     args.remote.print(&full, text)?;
-    Ok(if status.healthy { ExitCode::SUCCESS } else { ExitCode::from(DEGRADED) })
+    Ok(if status.healthy { ExitCode::SUCCESS } else { ExitCode::from(FAILURE) })
 }
 
 /// Formats the status of a server with volumes for a terminal. Servers of earlier releases do not report the protection.
@@ -164,7 +159,7 @@ fn protection_facts(report: &ProtectionReport) -> Vec<(&'static str, String)> {
         groups.map(|group| format!("{}: {}", group.scheme, count(group.blobs, "blob", "blobs"))).collect();
     groups.extend(
         (report.recode_queued > 0).then(|| {
-            format!("{} for the job recode", count(report.recode_queued, "blob waits", "blobs wait"))
+            format!("{} for the recode job", count(report.recode_queued, "blob waits", "blobs wait"))
         }),
     );
     facts.extend((!groups.is_empty()).then(|| ("stored as", groups.join("; "))));

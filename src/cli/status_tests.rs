@@ -87,7 +87,7 @@ fn the_protection_shows_the_weaker_tolerance_and_the_lost_objects() {
     for line in [
         "may fail      1 volume (data: 2, metadata: 1)\n",
         "space         2.0 KiB usable, 1.0 KiB free, with 2+2 shards on 4 volumes\n",
-        "stored as     copies: 1 blob; 2+2: 41 blobs; 3 blobs wait for the job recode\n",
+        "stored as     copies: 1 blob; 2+2: 41 blobs; 3 blobs wait for the recode job\n",
         "shards count as the number of copies",
         "up to date; commits wait for hard disks",
         "note          the classes have no effect yet\n",

@@ -7,14 +7,19 @@ use std::fmt;
 use std::io;
 use std::io::Write as _;
 use std::ops::Deref;
+use std::sync::LazyLock;
 
 use anyhow::Context as _;
+use indicatif::MultiProgress;
+use indicatif::ProgressBar;
 use serde::Serialize;
 
+use super::exit_codes::CLOSED_PIPE;
+use super::exit_codes::FAILURE;
 use holdall_core::base::printable;
 
-/// Exit code if the reader has closed standard output, as `head` does. Shells report this code for a program that SIGPIPE ends.
-const CLOSED_PIPE: i32 = 141;
+/// The progress bars on standard error. They are cleared while other text is printed, and drawn again below it.
+static BARS: LazyLock<MultiProgress> = LazyLock::new(MultiProgress::new);
 
 /// Prints one line to standard output. The arguments are those of `format!`.
 macro_rules! say {
@@ -91,7 +96,7 @@ pub(super) fn print(lines: impl Into<Lines>) {
 
 /// Prints to standard error. Errors are ignored, because there is no place to report them.
 pub(super) fn print_aside(lines: impl Into<Lines>) {
-    let _ = io::stderr().write_all(lines.into().as_bytes());
+    write_aside(&lines.into());
 }
 
 /// Prints to standard output. Errors are ignored, because the reader may have closed the pipe.
@@ -99,14 +104,14 @@ pub(super) fn print_if_open(lines: impl Into<Lines>) {
     write_if_open(&lines.into());
 }
 
-/// Prints a question, and leaves the cursor after it.
+/// Prints a question to standard error, and leaves the cursor after it.
 pub(super) fn prompt(question: &str) {
-    write_if_open(&printable(question));
+    write_aside(&printable(question));
 }
 
-/// Prints a line to standard error that the next line overwrites.
-pub(super) fn print_progress(line: &str) {
-    let _ = write!(io::stderr(), "\r{}\r", printable(line));
+/// Shows a progress bar, if standard error is a terminal.
+pub(super) fn attach(bar: ProgressBar) -> ProgressBar {
+    BARS.add(bar)
 }
 
 /// Prints a document as JSON.
@@ -138,6 +143,10 @@ fn pretty_json(document: &impl Serialize) -> anyhow::Result<String> {
     serde_json::to_string_pretty(document).context(NO_JSON)
 }
 
+fn write_aside(text: &str) {
+    let _ = BARS.suspend(|| io::stderr().write_all(text.as_bytes()));
+}
+
 fn write_if_open(text: &str) {
     let _ = write_out(text);
 }
@@ -146,17 +155,21 @@ fn write_if_open(text: &str) {
 fn write_or_exit(text: &str) {
     match write_out(text) {
         Ok(()) => {}
-        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => holdall_core::sys::exit::with(CLOSED_PIPE),
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => {
+            holdall_core::sys::exit::with(CLOSED_PIPE.into())
+        }
         Err(error) => {
             print_aside(format!("holdall: cannot write to standard output: {error}"));
-            holdall_core::sys::exit::with(1);
+            holdall_core::sys::exit::with(FAILURE.into());
         }
     }
 }
 
 fn write_out(text: &str) -> io::Result<()> {
-    let mut out = io::stdout().lock();
-    out.write_all(text.as_bytes()).and_then(|()| out.flush())
+    BARS.suspend(|| {
+        let mut out = io::stdout().lock();
+        out.write_all(text.as_bytes()).and_then(|()| out.flush())
+    })
 }
 
 #[cfg(test)]

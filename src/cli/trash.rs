@@ -1,13 +1,16 @@
 //! `holdall trash`: lists, restores and deletes what the trash keeps. `holdall bucket trash` is here too.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
+use anyhow::Context as _;
 use anyhow::ensure;
 use clap::Args;
 use clap::Subcommand;
 
 use super::bench::units::parse_size;
-use super::input_output::confirm;
+use super::confirmation::ConfirmationArgs;
+use super::progress::ProgressLine;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
@@ -25,10 +28,13 @@ use holdall_front::api::admin::recovery::wire::TrashList;
 use holdall_front::api::admin::recovery::wire::TrashPage;
 use holdall_front::api::admin::recovery::wire::TrashedVersion;
 
+/// ETags in one search. Their list must fit into a URL.
+const ETAGS_MAX: usize = 100;
+
 /// List, restore or delete the objects and buckets in the trash
 #[derive(Debug, Args)]
 #[command(after_help = "\
-`holdall bucket trash` turns the trash on. `holdall restore` brings back many objects, or a deleted bucket.
+`holdall bucket trash` turns the trash on. `holdall restore` restores many objects, or a deleted bucket.
 
 Examples:
   holdall trash list                           # all buckets with a trash, and the deleted ones
@@ -47,14 +53,14 @@ enum TrashCommand {
     /// List the buckets with a trash, or the versions in the trash of one
     #[command(after_help = "Examples:\n  holdall trash list\n  holdall trash list photos/2026/")]
     List {
-        /// Bucket, and the beginning of the keys
+        /// Bucket, and a prefix of the keys
         #[arg(value_name = "BUCKET[/PREFIX]")]
         place: Option<String>,
         /// Use the deleted bucket of this name, although there is a new one
         #[arg(long, requires = "place")]
         deleted: bool,
     },
-    /// Bring back one version. An object that it replaces goes to the trash
+    /// Restore one version. An object that it replaces goes to the trash
     #[command(after_help = "Examples:\n  holdall trash restore photos/2026/cat.jpg")]
     Restore {
         /// Bucket and key
@@ -67,12 +73,12 @@ enum TrashCommand {
         #[arg(long)]
         force: bool,
     },
-    /// Delete entries for good
+    /// Delete entries permanently
     #[command(
         after_help = "Examples:\n  holdall trash empty photos\n  holdall trash empty photos/private/ --yes\n  holdall trash empty photos/passport.jpg --exact"
     )]
     Empty {
-        /// Bucket, and the beginning of the keys
+        /// Bucket, and a prefix of the keys
         #[arg(value_name = "BUCKET[/PREFIX]")]
         place: String,
         /// Select only this key, and not the other keys that begin with it
@@ -84,9 +90,8 @@ enum TrashCommand {
         /// Use the deleted bucket of this name, although there is a new one
         #[arg(long)]
         deleted: bool,
-        /// Do not ask for confirmation
-        #[arg(long)]
-        yes: bool,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
 }
 
@@ -96,8 +101,8 @@ pub(super) struct TrashSettingArgs {
     /// Name of the bucket
     bucket: String,
     /// Time for which deleted and overwritten objects are kept, such as 7d; off; or default for storage.trash
-    #[arg(long, value_name = "TIME")]
-    keep: Option<String>,
+    #[arg(long, alias = "keep", value_name = "TIME")]
+    retention: Option<String>,
     /// Size above which the oldest entries are deleted early, such as 100GiB; 0 for no limit
     #[arg(long, value_name = "SIZE", value_parser = parse_size)]
     size: Option<u64>,
@@ -120,7 +125,7 @@ pub(super) fn setting(
     args: &TrashSettingArgs,
 ) -> anyhow::Result<()> {
     let path = format!("/admin/v1/buckets/{}/trash", encoded(&args.bucket));
-    let trash: TrashDocument = match (args.keep.clone(), args.size, args.owner_may_empty) {
+    let trash: TrashDocument = match (args.retention.clone(), args.size, args.owner_may_empty) {
         (None, None, None) => remote.get(&path)?,
         (keep, bytes_max, owner_may_empty) => {
             remote.change("PUT", &path, Some(&TrashChange { keep, bytes_max, owner_may_empty }))?
@@ -137,9 +142,7 @@ pub(super) fn run(args: &TrashArgs) -> anyhow::Result<()> {
         TrashCommand::List { place: Some(place), deleted } => {
             list_entries(&mut remote, args.remote.json, place, *deleted)?;
             if !deleted && has_deleted_namesake(&mut remote, place) {
-                say_aside!(
-                    "holdall: a deleted bucket of this name has further entries; --deleted lists them"
-                );
+                say_aside!("holdall: a deleted bucket of this name has more entries; --deleted lists them");
             }
             Ok(())
         }
@@ -151,7 +154,7 @@ pub(super) fn run(args: &TrashArgs) -> anyhow::Result<()> {
             let entry = remote.change::<TrashedVersion>("POST", &path, Some(&choice));
             if entry.is_err() && has_deleted_namesake(&mut remote, object) {
                 say_aside!(
-                    "holdall: a deleted bucket of this name had this key; `holdall restore --to TIME --into NEW` brings it back"
+                    "holdall: a deleted bucket of this name had this key; `holdall restore BUCKET --as-of TIME --into NEW` brings it back"
                 );
             }
             let entry = entry?;
@@ -161,22 +164,28 @@ pub(super) fn run(args: &TrashArgs) -> anyhow::Result<()> {
                     format!("Restored {} of {}, {}.", entry.key, entry.modified, human::size(entry.bytes))
                 }
             };
+            if entry.expiring {
+                say_aside!(
+                    "holdall: a lifecycle rule can delete it again within a day; change the rule, or copy the object"
+                );
+            }
             args.remote.print(&entry, text)
         }
-        TrashCommand::Empty { place, exact, older_than, deleted, yes } => {
+        TrashCommand::Empty { place, exact, older_than, deleted, confirmation } => {
             let path = entries_path(place, *deleted, *exact);
             remote.get::<TrashPage>(&path)?;
             let age =
                 older_than.as_ref().map(|age| format!(" that are older than {age}")).unwrap_or_default();
             let keys =
                 if *exact || split_place(place).1.is_empty() { "" } else { "all keys that begin with " };
-            confirm(
-                *yes,
+            confirmation.require(
                 "empty",
                 &format!(
                     "This deletes the entries of {keys}{place} in the trash{age}. That cannot be undone."
                 ),
             )?;
+            let erases = *exact && older_than.is_none();
+            let etags = if erases { etags_in(&mut remote, &path)? } else { Vec::new() };
             let emptied = empty(&mut remote, &path, older_than.as_deref().unwrap_or("0s"))?;
             args.remote.print(
                 &emptied,
@@ -186,6 +195,7 @@ pub(super) fn run(args: &TrashArgs) -> anyhow::Result<()> {
                     human::size(emptied.bytes)
                 ),
             )?;
+            check_erased(&mut remote, &etags)?;
             let remains = older_than.is_none() && has_deleted_entries(&mut remote, place, *exact);
             ensure!(
                 !remains,
@@ -213,17 +223,77 @@ fn has_deleted_namesake(remote: &mut AdminClient, place: &str) -> bool {
         && remote.get::<TrashDocument>(&format!("{}/trash", split_place(place).0)).is_ok()
 }
 
-fn list_buckets(remote: &mut AdminClient, options: &RemoteArgs) -> anyhow::Result<()> {
+/// Visits all pages of entries.
+fn visit_pages(remote: &mut AdminClient, path: &str, mut visit: impl FnMut(TrashPage)) -> anyhow::Result<()> {
+    let mut after = Some(String::new());
+    while let Some(query) = after {
+        let mut page: TrashPage = remote.get(&format!("{path}{query}"))?;
+        after = page.next.take().map(|next| format!("&after={}", encoded(&next)));
+        visit(page);
+    }
+    Ok(())
+}
+
+/// Returns the ETags of the entries that have content.
+fn etags_in(remote: &mut AdminClient, path: &str) -> anyhow::Result<Vec<String>> {
+    let mut etags = BTreeSet::new();
+    visit_pages(remote, path, |page| {
+        etags.extend(page.entries.into_iter().filter(|entry| entry.bytes > 0).map(|entry| entry.etag));
+    })?;
+    Ok(etags.into_iter().collect())
+}
+
+/// Names the entries and the noncurrent versions that still have erased content, and fails if there are any.
+fn check_erased(remote: &mut AdminClient, etags: &[String]) -> anyhow::Result<()> {
+    const UNKNOWN: &str =
+        "the entries are deleted, but the search for their content under other keys has failed";
+    if etags.is_empty() {
+        return Ok(());
+    }
+    let (progress, mut places) = (ProgressLine::start("Searching other keys"), BTreeSet::new());
+    for TrashDocument { bucket, deleted, .. } in all_buckets(remote).context(UNKNOWN)?.buckets {
+        progress.report(&bucket);
+        let option = if deleted.is_some() { " (--deleted)" } else { "" };
+        for some in etags.chunks(ETAGS_MAX) {
+            let path = entries_path(&bucket, deleted.is_some(), false);
+            visit_pages(remote, &format!("{path}&etags={}", encoded(&some.join(","))), |page| {
+                places.extend(
+                    page.entries.iter().map(|it| format!("{bucket}/{} in the trash{option}", it.key)),
+                );
+                places.extend(
+                    page.noncurrent.iter().map(|it| format!("{bucket}/{} as version {}", it.key, it.version)),
+                );
+            })
+            .context(UNKNOWN)?;
+        }
+    }
+    drop(progress);
+    for place in &places {
+        say_aside!("holdall: the same content stays at {place}");
+    }
+    ensure!(
+        places.is_empty(),
+        "the content is not erased; delete the versions named above, and run `holdall trash empty BUCKET/KEY --exact` for each key"
+    );
+    Ok(())
+}
+
+fn all_buckets(remote: &mut AdminClient) -> anyhow::Result<TrashList> {
     let mut all: TrashList = remote.get("/admin/v1/trash")?;
     while let Some(after) = all.next.take() {
         let page: TrashList = remote.get(&format!("/admin/v1/trash?after={}", encoded(&after)))?;
         all.buckets.extend(page.buckets);
         all.next = page.next;
     }
+    Ok(all)
+}
+
+fn list_buckets(remote: &mut AdminClient, options: &RemoteArgs) -> anyhow::Result<()> {
+    let all = all_buckets(remote)?;
     match all.buckets.is_empty() {
         true => options.print(
             &all,
-            "No bucket has a trash. `holdall bucket trash BUCKET --keep 7d` turns it on.".to_owned(),
+            "No bucket has a trash. `holdall bucket trash BUCKET --retention 7d` turns it on.".to_owned(),
         ),
         false => options.print(&all, table(&all.buckets)),
     }
@@ -256,9 +326,11 @@ fn list_entries(remote: &mut AdminClient, json: bool, place: &str, deleted: bool
 }
 
 fn empty(remote: &mut AdminClient, path: &str, until: &str) -> anyhow::Result<EmptiedTrash> {
+    let progress = ProgressLine::start("Deleting");
     let mut all: EmptiedTrash =
         remote.change("DELETE", &format!("{path}&until={}", encoded(until)), NOTHING)?;
     while let Some(after) = all.next.take() {
+        progress.report(&human::count(all.entries, "entry", "entries"));
         let page: EmptiedTrash = remote.change(
             "DELETE",
             &format!("{path}&until={}&after={}", encoded(&all.until), encoded(&after)),

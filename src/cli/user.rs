@@ -1,8 +1,10 @@
 //! `holdall user`: manages users of a running server. `aws iam` can do the same and more.
 
+use anyhow::Context as _;
 use clap::Args;
 use clap::Subcommand;
 
+use super::confirmation::ConfirmationArgs;
 use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
@@ -50,8 +52,8 @@ Examples:
     },
     /// Revoke all credentials of a user after a leak, and keep the user
     #[command(after_help = "\
-The keys, sessions, password, e-mail address, second factor, app passwords, links, shares and
-invitations of the user end. Its policies, groups and files stay. Afterwards, create a new key or
+This revokes the keys, sessions, password, e-mail address, second factor, app passwords, links, shares
+and invitations of the user. Its policies, groups and files stay. Afterwards, create a new key or
 set a new password.
 
 Examples:
@@ -59,6 +61,8 @@ Examples:
     Revoke {
         /// Name of the user
         name: String,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
     /// Give the files of a user to another user, with their versions and shares
     #[command(after_help = "\
@@ -74,6 +78,8 @@ Examples:
         /// Name of the new owner
         #[arg(long, value_name = "USER")]
         to: String,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
     /// Delete a user
     #[command(after_help = "Examples:\n  holdall user delete backup\n  holdall user delete backup --force")]
@@ -83,6 +89,8 @@ Examples:
         /// Also delete its keys, detach its policies and remove it from its groups
         #[arg(long)]
         force: bool,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
 }
 
@@ -105,7 +113,11 @@ pub(super) fn run(args: &UserArgs) -> anyhow::Result<()> {
             let hint = format!("Use `holdall key create --user {name}` to create a key.");
             args.remote.print(&user, format!("Created the user {}. {hint}", user.arn))
         }
-        Command::Revoke { name } => {
+        Command::Revoke { name, confirmation } => {
+            confirmation.ask("revoke", || {
+                let arn = arn_of(&mut remote, &account, name)?;
+                Ok(format!("This revokes all credentials, links, shares and invitations of {arn}."))
+            })?;
             remote.delete(
                 &format!("/admin/v1/users/{}", encoded(name)),
                 &format!("{account}&only_access=true"),
@@ -113,7 +125,11 @@ pub(super) fn run(args: &UserArgs) -> anyhow::Result<()> {
             say!("Revoked all credentials, links, shares and invitations of the user {name}.");
             Ok(())
         }
-        Command::HandOver { name, to } => {
+        Command::HandOver { name, to, confirmation } => {
+            confirmation.ask("hand over", || {
+                let heir = arn_of(&mut remote, &account, to)?;
+                Ok(format!("This gives the files of {name} to {heir}, and deletes the links that {name} made to them."))
+            })?;
             let target = format!("/admin/v1/users/{}/handover?{account}&to={}", encoded(name), encoded(to));
             let homes: HandedOverHomes = remote.change("POST", &target, None::<&()>)?;
             let text = match homes.buckets.is_empty() {
@@ -122,7 +138,11 @@ pub(super) fn run(args: &UserArgs) -> anyhow::Result<()> {
             };
             args.remote.print(&homes, text)
         }
-        Command::Delete { name, force } => {
+        Command::Delete { name, force, confirmation } => {
+            confirmation.ask("delete", || {
+                let keys = if *force { " with its keys" } else { "" };
+                Ok(format!("This deletes the user {}{keys}.", arn_of(&mut remote, &account, name)?))
+            })?;
             remote
                 .delete(&format!("/admin/v1/users/{}", encoded(name)), &format!("{account}&force={force}"))?;
             say!("Deleted the user {name}.");
@@ -141,6 +161,12 @@ fn all(remote: &mut AdminClient, account: &str) -> anyhow::Result<Vec<User>> {
             None => return Ok(all),
         }
     }
+}
+
+/// Returns the ARN of a user. As in IAM, names are compared without case.
+fn arn_of(remote: &mut AdminClient, account: &str, name: &str) -> anyhow::Result<String> {
+    let user = all(remote, account)?.into_iter().find(|user| user.name.eq_ignore_ascii_case(name));
+    Ok(user.with_context(|| format!("there is no user {name}"))?.arn)
 }
 
 fn table(users: &[User]) -> Lines {

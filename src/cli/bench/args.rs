@@ -26,7 +26,7 @@ enum BenchCommand {
     Get(SingleArgs),
     /// Read the metadata of prepared objects in random order
     Head(SingleArgs),
-    /// Delete each prepared object once; ends when all are deleted
+    /// Delete each prepared object once; stops when all are deleted
     Delete(SingleArgs),
     /// List prepared objects in pages of 1,000 (each page is one operation)
     List(SingleArgs),
@@ -38,7 +38,7 @@ enum BenchCommand {
     Multipart(SingleArgs),
     /// Measure several servers in turn, and print a table with ratios
     Compare(CompareArgs),
-    /// Fill a Holdall deployment with people, and play them at a fixed rate
+    /// Create test users in a Holdall deployment, and simulate their traffic at a fixed rate
     Crowd(CrowdArgs),
 }
 
@@ -172,8 +172,11 @@ pub struct SingleArgs {
     /// Access key; without one, requests are not signed
     #[arg(long, env = "AWS_ACCESS_KEY_ID")]
     pub access_key: Option<String>,
+    /// File with the secret key [default: the value of AWS_SECRET_ACCESS_KEY]
+    #[arg(long, value_name = "FILE")]
+    pub secret_key_file: Option<PathBuf>,
     /// Secret key
-    #[arg(long, env = "AWS_SECRET_ACCESS_KEY", hide_env_values = true)]
+    #[arg(long, hide = true, env = "AWS_SECRET_ACCESS_KEY", hide_env_values = true)]
     pub secret_key: Option<String>,
     /// Size of the objects, or a range such as 4KiB..1MiB, in which each doubling has the same probability
     /// [default: 4KiB; list 128; multipart 64MiB]

@@ -21,6 +21,7 @@ use crate::cli::bench::units::mebibytes;
 use crate::cli::bench::versions;
 use crate::cli::bench::workload::RunState;
 use crate::cli::bench::workload::Workload;
+use crate::cli::secret;
 use crate::cli::terminal;
 use crate::cli::terminal::Lines;
 use holdall_core::base::printable;
@@ -183,7 +184,8 @@ fn merge_operations(stats: &Stats) -> Option<Tally> {
 /// See [`super::run`].
 pub async fn run(operation: Operation, args: SingleArgs) -> anyhow::Result<()> {
     let client = &args.client;
-    let (access_key, secret_key) = (args.access_key.as_deref(), args.secret_key.as_deref());
+    let secret_key = secret::file_or(args.secret_key_file.as_deref(), args.secret_key.as_deref())?;
+    let (access_key, secret_key) = (args.access_key.as_deref(), secret_key.as_deref());
     let credentials = target::credentials(access_key.unwrap_or_default(), secret_key.unwrap_or_default());
     let target = Rc::new(Target::new("server", &args.endpoint, credentials, &args.pid, client)?);
     let workload = Workload::new(operation, args.size, args.concurrency, args.objects);

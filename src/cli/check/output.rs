@@ -92,7 +92,7 @@ fn findings(text: &mut Lines, report: &Report) {
 }
 
 /// Returns the plan of a rebuild.
-pub(super) fn plan(plan: &Plan) -> Lines {
+pub(in crate::cli) fn plan(plan: &Plan) -> Lines {
     let mut text = Lines::default();
     text.push("The metadata will be rebuilt from the part files on");
     text.gap();
@@ -130,7 +130,7 @@ fn missing(text: &mut Lines) {
 }
 
 /// Returns the consequences of continuing with a single metadata replica.
-pub(super) fn sole_voter(sole: &SoleVoter) -> Lines {
+pub(in crate::cli) fn sole_voter(sole: &SoleVoter) -> Lines {
     let mut text = Lines::default();
     let (volume, commit) = (sole.volume.display(), sole.commit);
     text.push(format_args!(
@@ -159,7 +159,7 @@ pub(super) fn sole_voter(sole: &SoleVoter) -> Lines {
 }
 
 /// Returns the result of a rebuild.
-pub(super) fn rebuilt(rebuilt: &Rebuilt, seconds: f64) -> Lines {
+pub(in crate::cli) fn rebuilt(rebuilt: &Rebuilt, seconds: f64) -> Lines {
     let mut text = Lines::default();
     let rate = rebuilt.objects as f64 / seconds.max(0.001);
     text.push(format_args!(

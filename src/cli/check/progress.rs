@@ -1,41 +1,27 @@
-//! Progress bar of a check: stage, steps, bytes read and remaining time. It is shown only on a terminal, so
-//! that logs and pipes stay clean.
+//! Progress bar of a check: stage, steps, bytes read and remaining time.
 
-use std::io::IsTerminal as _;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use indicatif::ProgressBar;
-use indicatif::ProgressStyle;
 
 use crate::check::ProgressReporter;
 use crate::cli::human::size;
+use crate::cli::progress;
 use holdall_core::sys::timer;
 
 /// The progress bar of a check.
-pub(super) struct Bar {
+pub(in crate::cli) struct Bar {
     bar: ProgressBar,
     begun: Instant,
     read: AtomicU64,
 }
 
 impl Bar {
-    pub(super) fn new() -> Self {
-        let bar = match std::io::stderr().is_terminal() {
-            true => ProgressBar::new(0),
-            false => ProgressBar::hidden(),
-        };
-        if let Ok(style) =
-            ProgressStyle::with_template("{prefix:>24} {wide_bar} {percent:>3} %  {msg}  {eta} left")
-        {
-            bar.set_style(style);
-        }
+    pub(in crate::cli) fn new() -> Self {
+        let bar = progress::bar(0, "{prefix:>24} {wide_bar} {percent:>3} %  {msg}  {eta} left");
         Self { bar, begun: timer::now(), read: AtomicU64::new(0) }
-    }
-
-    pub(super) fn finish(&self) {
-        self.bar.finish_and_clear();
     }
 }
 

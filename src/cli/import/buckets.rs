@@ -72,7 +72,8 @@ impl<'a> BucketImport<'a> {
             None
         });
         let deployment = deployment.flatten();
-        let space = space::check(admin, import.totals.need, &args.sides, deployment.as_ref());
+        let (source, endpoint) = (args.sides.source.concat(), args.sides.endpoint(&args.remote)?);
+        let space = space::check(admin, import.totals.need, &source, &endpoint, deployment.as_ref());
         print_list("Read this first:", &warnings);
         if !args.ignore_space {
             space?;

@@ -9,7 +9,6 @@ mod verify;
 
 use std::io::BufRead as _;
 use std::io::IsTerminal as _;
-use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -18,9 +17,12 @@ use anyhow::bail;
 use clap::Args;
 use clap::Subcommand;
 
+use super::confirmation::ConfirmationArgs;
+use super::confirmation::DryRunEnd;
 use super::job::parse_rate;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
+use super::secret::SecretKeyArgs;
 use crate::cli::terminal::say;
 use crate::import::copy::Copier;
 use crate::import::disk_source::DiskSource;
@@ -34,7 +36,6 @@ use holdall_core::auth::sign::Credentials;
 use holdall_core::client::S3Endpoint;
 use holdall_core::config;
 use holdall_core::sys::clock::SystemClock;
-use holdall_core::sys::disk::read_text_file;
 use holdall_jobs::jobs::Bandwidth;
 use holdall_service::iam::import::entry::ImportStep;
 
@@ -48,15 +49,15 @@ use rights::Rights;
     subcommand_negates_reqs = true,
     after_help = "\
 Copies identities with their secrets, buckets with their settings, and all versions of all objects with
-their ids, dates and ETags. First it checks the space, lists what does not fit, and asks. Clients can go on
+their ids, dates and ETags. First it checks the space, lists what does not fit, and asks. Clients can keep
 writing to the old server: passes are repeated until nothing is new. After an interruption, run the same
 command again. Without --delete, what is deleted on the old server stays here. The exit code is 1 if
 anything did not arrive.
 
 Examples:
-  holdall import http://minio:9000 --access-key admin --secret-key-env MINIO_ROOT_PASSWORD
+  holdall import http://minio:9000 --access-key admin --secret-key-file old.secret
   holdall import http://minio:9000 --access-key admin --secret-key-file old.secret --limit 50MiB
-  holdall import verify http://minio:9000 --access-key admin --secret-key-env MINIO_ROOT_PASSWORD
+  holdall import verify http://minio:9000 --access-key admin --secret-key-file old.secret
   holdall import /mnt/disk{1...4} --access-key admin        # the old server does not run any more"
 )]
 pub(super) struct ImportArgs {
@@ -81,20 +82,18 @@ pub(super) struct ImportArgs {
     /// Begin although the estimate says that the space is not enough
     #[arg(long)]
     ignore_space: bool,
-    /// Do not ask for confirmation
-    #[arg(long)]
-    yes: bool,
+    #[command(flatten)]
+    confirmation: ConfirmationArgs,
 }
 
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Compare both sides, and print the differences
     #[command(after_help = "\
-Compares the ids, dates, sizes, ETags and tags of all versions, the settings and all permissions. The exit code is 1 if
-any are missing here or different.
+Compares the ids, dates, sizes, ETags and tags of all versions, the settings and all permissions.
 
 Examples:
-  holdall import verify http://minio:9000 --access-key admin --secret-key-env MINIO_ROOT_PASSWORD")]
+  holdall import verify http://minio:9000 --access-key admin --secret-key-file old.secret")]
     Verify {
         #[command(flatten)]
         sides: Sides,
@@ -114,22 +113,18 @@ struct Sides {
     /// `environment` or `profile:NAME` for the credentials of this command
     #[arg(long, value_name = "ID")]
     access_key: Option<String>,
-    /// File with the secret key
-    #[arg(long, value_name = "FILE", conflicts_with = "secret_key_env")]
-    secret_key_file: Option<PathBuf>,
-    /// Environment variable with the secret key
-    #[arg(long, value_name = "VARIABLE")]
-    secret_key_env: Option<String>,
+    #[command(flatten)]
+    secret: SecretKeyArgs,
     /// Region of the old server
     #[arg(long, value_name = "NAME", default_value = "us-east-1")]
     source_region: String,
-    /// URL of this server for S3 requests
-    #[arg(long, value_name = "URL", env = "HOLDALL_ENDPOINT", default_value = "http://127.0.0.1:9000")]
-    to: String,
+    /// URL of this server for S3 requests, unless its settings have another [default: http://127.0.0.1:9000]
+    #[arg(long, alias = "to", value_name = "URL", env = "HOLDALL_ENDPOINT")]
+    endpoint: Option<String>,
     /// Only this bucket; can be given more than once
     #[arg(long = "bucket", value_name = "NAME")]
     buckets: Vec<String>,
-    /// Do not search a running MinIO for keys that it does not list, such as a/b beside a
+    /// Do not search a running MinIO for keys that it does not list, such as a/b next to a
     #[arg(long)]
     skip_hidden: bool,
 }
@@ -161,7 +156,7 @@ pub(super) fn run(args: &ImportArgs) -> anyhow::Result<()> {
     }
     let mut admin = AdminClient::new(&args.remote)?;
     let mut import = BucketImport::prepare(&system, &copier, args, &mut buckets, &mut admin)?;
-    if !is_confirmed(args, import.problems().into_iter().chain(rights.problems()).collect()) {
+    if !is_confirmed(args, import.problems().into_iter().chain(rights.problems()).collect())? {
         bail!("nothing was copied; confirm with --yes");
     }
     rights.import_identities(&mut admin, args.delete)?;
@@ -175,13 +170,18 @@ pub(super) fn run(args: &ImportArgs) -> anyhow::Result<()> {
 }
 
 impl Sides {
+    /// Returns the URL of this server.
+    fn endpoint(&self, remote: &RemoteArgs) -> anyhow::Result<String> {
+        self.endpoint.clone().map_or_else(|| remote.s3_url(), Ok)
+    }
+
     /// Connects to both sides.
     async fn connect(&self, remote: &RemoteArgs, limit: u64, deletes: bool) -> anyhow::Result<Rc<Copier>> {
         let clock = Arc::new(SystemClock);
-        let credentials = remote.root_credentials()?;
-        let here = Rc::new(Server::new(connection(&self.to, credentials)?, Arc::clone(&clock) as _));
+        let (credentials, endpoint) = (remote.root_credentials()?, self.endpoint(remote)?);
+        let here = Rc::new(Server::new(connection(&endpoint, credentials)?, Arc::clone(&clock) as _));
         if !S3Source::connect(Rc::clone(&here)).await?.is_holdall() {
-            bail!("{} is not a Holdall server; set its address for S3 requests with --to", self.to);
+            bail!("{endpoint} is not a Holdall server; set its address for S3 requests with --endpoint");
         }
         let bandwidth = Rc::new(Bandwidth::default());
         bandwidth.limit(limit);
@@ -194,16 +194,7 @@ impl Sides {
 
     /// Connects to the old server.
     async fn server(&self, url: &str, clock: &Arc<SystemClock>) -> anyhow::Result<S3Source> {
-        let secret = match (&self.secret_key_file, &self.secret_key_env) {
-            (Some(file), _) => read_text_file(file)?.trim_end().to_owned(),
-            (None, Some(variable)) => {
-                std::env::var(variable).with_context(|| format!("the variable {variable} cannot be read"))?
-            }
-            (None, None) if self.access_key.as_deref().is_some_and(config::names_credential_source) => {
-                String::new()
-            }
-            (None, None) => bail!("the secret key is missing; use --secret-key-file or --secret-key-env"),
-        };
+        let secret = self.secret.read(self.access_key.as_deref())?;
         let access_key = self.access_key.clone().context("the access key is missing; use --access-key")?;
         let credentials =
             Credentials { access_key, secret: Secret::new(secret), region: self.source_region.clone() };
@@ -245,16 +236,18 @@ async fn chosen_buckets(copier: &Copier, names: &[String]) -> anyhow::Result<Vec
 }
 
 /// Shows what does not fit, and asks whether to begin.
-fn is_confirmed(args: &ImportArgs, mut problems: Vec<String>) -> bool {
+fn is_confirmed(args: &ImportArgs, mut problems: Vec<String>) -> anyhow::Result<bool> {
     problems.push("objects with SSE-C can only be read by those who have their keys".to_owned());
     problems.push("unfinished multipart uploads cannot be read".to_owned());
     print_list("What does not fit:", &problems);
-    if args.yes || !std::io::stdin().is_terminal() {
-        return args.yes;
+    let ConfirmationArgs { dry_run, yes } = args.confirmation;
+    anyhow::ensure!(!dry_run, DryRunEnd);
+    if yes || !std::io::stdin().is_terminal() {
+        return Ok(yes);
     }
-    say!("Copy everything else to {}? [y/N]", args.sides.to);
+    say!("Copy everything else to {}? [y/N]", args.sides.endpoint(&args.remote)?);
     let mut answer = String::new();
-    std::io::stdin().lock().read_line(&mut answer).is_ok() && matches!(answer.trim(), "y" | "Y" | "yes")
+    Ok(std::io::stdin().lock().read_line(&mut answer).is_ok() && matches!(answer.trim(), "y" | "Y" | "yes"))
 }
 
 fn print_list(title: &str, lines: &[String]) {

@@ -1,12 +1,8 @@
 //! Runs the passes of an import, and shows how far they are.
 
 use std::fmt;
-use std::io::IsTerminal as _;
 use std::time::Duration;
 use std::time::Instant;
-
-use indicatif::ProgressBar;
-use indicatif::ProgressStyle;
 
 use crate::cli::human;
 use crate::cli::terminal::say;
@@ -140,13 +136,7 @@ fn print_kept(progress: &Progress, can_delete: bool) {
 
 /// Shows the progress until the pass ends.
 async fn show(progress: &Progress, totals: &Totals, began: Instant, is_first: bool) {
-    let bar = match std::io::stderr().is_terminal() {
-        true => ProgressBar::new(totals.versions + totals.markers),
-        false => ProgressBar::hidden(),
-    };
-    if let Ok(style) = ProgressStyle::with_template("{wide_bar} {pos}/{len} {msg}") {
-        bar.set_style(style);
-    }
+    let bar = crate::cli::progress::bar(totals.versions + totals.markers, "{wide_bar} {pos}/{len} {msg}");
     let mut last_line = timer::now();
     loop {
         timer::sleep(INTERVAL).await;

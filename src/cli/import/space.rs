@@ -4,7 +4,6 @@ use std::net::IpAddr;
 
 use anyhow::bail;
 
-use super::Sides;
 use crate::cli::human;
 use crate::cli::remote::AdminClient;
 use crate::cli::terminal::say;
@@ -29,7 +28,8 @@ const ADVICE: &str = "Nothing was copied. Add volumes, use a parity or fewer cop
 pub(super) fn check(
     admin: &mut AdminClient,
     need: SpaceNeed,
-    sides: &Sides,
+    source: &str,
+    endpoint: &str,
     deployment: Option<&MinioDeployment>,
 ) -> anyhow::Result<()> {
     let (volumes, pool) = match read(admin) {
@@ -46,7 +46,7 @@ pub(super) fn check(
         Some(minio) => {
             volume.device.as_ref().is_some_and(|device| minio.uses(device, volume.available_bytes))
         }
-        None => is_same_machine(&sides.source.concat(), &sides.to),
+        None => is_same_machine(source, endpoint),
     };
     let estimate_with = |data_shards: u8| {
         let form = StoredForm { data_shards: data_shards.into(), parity: pool.parity.into() };
@@ -67,7 +67,9 @@ pub(super) fn check(
     if let Some(coded) = with_parity.filter(|coded| coded.needed < estimate.needed) {
         let fits = if estimate.shortage.is_some() && coded.shortage.is_none() { ", and fit" } else { "" };
         let (parity, needed) = (pool.parity, human::size(coded.needed));
-        say!("With --parity {parity} on the server, it would need {needed}{fits} (docs/guides/erasure-coding.md).");
+        say!(
+            "With --parity {parity} on the server, it would need {needed}{fits} (docs/guides/erasure-coding.md)."
+        );
     }
     match estimate.shortage {
         None => Ok(()),

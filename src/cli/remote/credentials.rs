@@ -8,8 +8,11 @@ use zeroize::Zeroizing;
 
 use crate::cli::address_file;
 use crate::cli::settings::sources;
+use crate::cli::settings::variable;
+use crate::server::doctor::find_root_credentials;
 use holdall_core::auth::Secret;
 use holdall_core::config;
+use holdall_core::config::Config;
 use holdall_core::sys::disk::read_private_file;
 
 /// Access key and secret key of the root user.
@@ -21,15 +24,16 @@ const DEFAULT_FILE: &str = "./data/credentials.toml";
 /// The same for the service of the packages.
 const PACKAGED_FILE: &str = "/var/lib/holdall/data/credentials.toml";
 
-/// Returns the root credentials: from the given file, from the environment, or those that the server has generated.
-pub(super) fn find(file: Option<&Path>) -> anyhow::Result<RootKeys> {
+/// Returns the root credentials: from the given file, from the environment, from the settings of the server, or those that
+/// it has generated.
+pub(super) fn find(file: Option<&Path>, server: Option<&Config>) -> anyhow::Result<RootKeys> {
     if let Some(file) = file {
         return read(file)?.with_context(|| format!("there is no file {}", file.display()));
     }
-    let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-    match (variable("HOLDALL_ACCESS_KEY"), variable("HOLDALL_SECRET_KEY")) {
+    let configured = || of_minio().or_else(|| find_root_credentials(server?));
+    match (variable("credentials.access_key"), variable("credentials.secret_key")) {
         (Some(access_key), Some(secret_key)) => Ok((access_key, Secret::new(secret_key))),
-        (None, None) => of_minio().map_or_else(generated, |found| Ok(Some(found)))?.context(
+        (None, None) => configured().map_or_else(generated, |found| Ok(Some(found)))?.context(
             "there are no credentials: set HOLDALL_ACCESS_KEY and HOLDALL_SECRET_KEY to those of the root user, or pass \
              the file credentials.toml on the server's first volume with --credentials",
         ),

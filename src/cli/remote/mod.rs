@@ -3,22 +3,19 @@
 //! Invariant: an error message is a single paragraph with the address, the problem and a solution.
 
 mod credentials;
+mod options;
 
-use std::convert::Infallible;
 use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
 use anyhow::anyhow;
 use anyhow::bail;
-use clap::Args;
 use futures_util::StreamExt as _;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::cli::address_file;
 use holdall_core::auth::sign::Credentials;
 use holdall_core::client::BufferedResponse;
 use holdall_core::client::ClientError;
@@ -32,94 +29,18 @@ use holdall_core::client::Uri;
 use holdall_core::client::text_header;
 use holdall_core::client::within;
 use holdall_core::config::Config;
-use holdall_core::config::unquoted;
 use holdall_core::sys::clock::SystemClock;
 use holdall_core::tls::ClientFiles;
 use holdall_core::tls::Connector;
 use holdall_front::api::admin::wire;
 
-/// Address of the admin listener if no setting moves it.
-const DEFAULT_ADDRESS: &str = "127.0.0.1:9001";
+pub(super) use options::RemoteArgs;
 
 /// Maximum time for a reply. A change of the volumes waits for all disks.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The same for a server on this machine that is only asked for its state.
 const LOCAL_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Options for the connection to the server, the credentials and the output format.
-#[derive(Debug, Clone, Args)]
-#[command(next_help_heading = "Options for every command")]
-pub(super) struct RemoteArgs {
-    /// Address and port of the server's admin listener; https://HOST:PORT if it uses TLS
-    #[arg(
-        long,
-        value_name = "HOST:PORT",
-        env = "HOLDALL_ADMIN_ADDRESS",
-        default_value = DEFAULT_ADDRESS,
-        value_parser = without_quotes,
-        global = true
-    )]
-    admin_address: String,
-    /// PEM file with the CA certificate of an https:// address, or with the server's own certificate, which is then accepted for
-    /// every host name [default: the CA certificates of the system and of HOLDALL_OUTGOING_CA]
-    #[arg(long, value_name = "FILE", env = "HOLDALL_ADMIN_CA", global = true)]
-    admin_ca: Option<PathBuf>,
-    /// PEM file with the client certificate, if the admin listener requires one [default: HOLDALL_OUTGOING_CERTIFICATE]
-    #[arg(long, value_name = "FILE", env = "HOLDALL_CLIENT_CERTIFICATE", global = true)]
-    client_certificate: Option<PathBuf>,
-    /// PEM file with the private key of the client certificate [default: the file of the certificate]
-    #[arg(long, value_name = "FILE", env = "HOLDALL_CLIENT_KEY", global = true)]
-    client_key: Option<PathBuf>,
-    /// File with the root credentials [default: HOLDALL_ACCESS_KEY and HOLDALL_SECRET_KEY, or
-    /// ./data/credentials.toml if it exists]
-    #[arg(long, value_name = "FILE", global = true)]
-    credentials: Option<PathBuf>,
-    /// Region for the signatures of requests
-    #[arg(
-        long,
-        value_name = "NAME",
-        env = "HOLDALL_REGION",
-        default_value = "us-east-1",
-        value_parser = without_quotes,
-        global = true
-    )]
-    region: String,
-    /// Print the reply of the admin API as JSON
-    #[arg(long, global = true)]
-    pub(super) json: bool,
-}
-
-impl RemoteArgs {
-    /// Returns the address of the admin listener. A server has `:PORT` for all addresses of this machine.
-    fn address(&self) -> String {
-        match self.admin_address.as_str() {
-            DEFAULT_ADDRESS => address_file::admin_url().unwrap_or_else(|| DEFAULT_ADDRESS.to_owned()),
-            port if port.starts_with(':') => format!("127.0.0.1{port}"),
-            address => address.to_owned(),
-        }
-    }
-
-    /// Returns the same options for the admin listener of another server.
-    pub(super) fn at(&self, address: &str) -> Self {
-        Self { admin_address: address.to_owned(), ..self.clone() }
-    }
-
-    /// Returns the credentials of the root user.
-    ///
-    /// # Errors
-    /// There are none, or their file cannot be read.
-    pub(super) fn root_credentials(&self) -> anyhow::Result<Credentials> {
-        let (access_key, secret) = credentials::find(self.credentials.as_deref())?;
-        Ok(Credentials { access_key, secret, region: self.region.clone() })
-    }
-}
-
-/// Reads a value in the same way as the server reads its environment.
-#[expect(clippy::unnecessary_wraps, reason = "the type of a parser of clap")]
-fn without_quotes(text: &str) -> Result<String, Infallible> {
-    Ok(unquoted(text.trim()).to_owned())
-}
 
 /// Connection to a running server.
 pub(super) struct AdminClient {
@@ -140,18 +61,13 @@ impl AdminClient {
     /// # Errors
     /// There are no credentials, or the address is not valid.
     pub(super) fn new(args: &RemoteArgs) -> anyhow::Result<Self> {
-        let (credentials, address) = (args.root_credentials()?, &args.address());
+        let (credentials, (address, files)) = (args.root_credentials()?, args.listener()?);
         let url = if address.contains("://") { address.clone() } else { format!("http://{address}") };
         let url = url.trim_end_matches('/');
         let is_server = |uri: Uri| uri.path_and_query().is_some_and(|path| path == "/") && !url.contains('@');
         if !url.parse().is_ok_and(is_server) {
             bail!("--admin-address: not an address with a port: {address}");
         }
-        let files = ClientFiles {
-            ca: args.admin_ca.clone(),
-            certificate: args.client_certificate.clone(),
-            key: args.client_key.clone(),
-        };
         Ok(Self { address: address.clone(), ..Self::open(url.to_owned(), files, Some(credentials))? })
     }
 

@@ -12,6 +12,7 @@ use clap::ArgGroup;
 use clap::Args;
 use clap::Subcommand;
 
+use super::confirmation::ConfirmationArgs;
 use super::input_output::force_query;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
@@ -78,9 +79,9 @@ Examples:
     },
     /// Move all data from a volume to the others, so that it can be removed
     #[command(after_help = "\
-The protection of the data stays the same during the drain. The server continues after this command
-ends; undrain cancels the drain. The command fails if so few volumes would remain that each part
-had fewer copies than now: add a volume first, or replace this one.
+The protection of the data stays the same during the drain. The server continues if you interrupt
+this command; undrain cancels the drain. The command fails if so few volumes would remain that each part
+had fewer copies than now, or if the data would not fit: add a volume first, or replace this one.
 
 Examples:
   holdall volume drain /mnt/disk2 && holdall volume remove /mnt/disk2
@@ -89,7 +90,7 @@ Examples:
     Drain {
         #[command(flatten)]
         selector: VolumeSelector,
-        /// Accept fewer copies of each part if too few volumes remain
+        /// Accept fewer copies of each part if too few volumes remain, or too little free space
         #[arg(long)]
         force: bool,
         #[command(flatten)]
@@ -115,12 +116,14 @@ Examples:
         /// Give up a volume that is unavailable or still draining; data that exists only there is lost
         #[arg(long)]
         force: bool,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
     },
     /// Replace a failed volume with a new disk
     #[command(after_help = "\
 The directory must be empty or new. It can be the path of the failed volume, with a new disk
 mounted there. The server creates its copies and shards again from the other volumes.
-If the repair waits for other failed volumes, the command names them and ends.
+If the repair waits for other failed volumes, the command names them and exits.
 
 Examples:
   holdall volume replace /mnt/disk2 /mnt/disk2
@@ -133,6 +136,8 @@ Examples:
         /// Replace an unreachable volume although objects cannot be read without it; they are lost
         #[arg(long)]
         force: bool,
+        #[command(flatten)]
+        confirmation: ConfirmationArgs,
         #[command(flatten)]
         waiting: WaitArgs,
     },
@@ -208,8 +213,10 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
             let volume = remote.change("POST", &format!("/admin/v1/volumes/{id}/undrain"), NOTHING)?;
             done(&volume, "is no longer being drained")
         }
-        Command::Remove { selector, force } => {
-            let path = format!("/admin/v1/volumes/{}", find(&mut remote, &selector.volume)?.id);
+        Command::Remove { selector, force, confirmation } => {
+            let old = find(&mut remote, &selector.volume)?;
+            confirmation.ask("remove", || Ok(warning("removes", &old, *force)))?;
+            let path = format!("/admin/v1/volumes/{}", old.id);
             let volume = remote.get(&path)?;
             remote.delete(&path, force_query(*force))?;
             done(
@@ -217,25 +224,36 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
                 "was removed from the deployment; delete its path from storage.volumes before the next start",
             )
         }
-        Command::Replace { selector, path, force, waiting } => {
+        Command::Replace { selector, path, force, confirmation, waiting } => {
             let place = Place { path: absolute(path)? };
-            let old = find(&mut remote, &selector.volume)?.id;
+            let old = find(&mut remote, &selector.volume)?;
+            confirmation.ask("replace", || Ok(warning("replaces", &old, *force)))?;
+            let old = old.id;
             remote.set_timeout(LISTING_TIMEOUT);
             let target = format!("/admin/v1/volumes/{old}/replace?{}", force_query(*force));
             let new = remote.change("POST", &target, Some(&place))?;
             let (new, obstacle) = finish(&mut remote, new, *waiting, is_json)?;
             done(&new, "has replaced the old volume")?;
             let Volumes { volumes } = remote.get("/admin/v1/volumes")?;
-            if let Some(old) = volumes.iter().find(|volume| volume.id == old).filter(|_| !is_json) {
-                let (id, path) = (short(&old.id), &old.path);
-                say!(
-                    "The old volume ({path}) is being drained. Keep its disk until it is empty: `holdall status` \
-                     shows the progress. Then remove it with `holdall volume remove {id}`."
-                );
-            }
+            volumes.iter().filter(|volume| volume.id == old && !is_json).for_each(report_drain);
             obstacle.as_ref().map_or(Ok(()), report_obstacle)
         }
     }
+}
+
+/// Says that the command does `action` to a volume.
+fn warning(action: &str, Volume { id, path, health, state, .. }: &Volume, force: bool) -> String {
+    let loss = if force { " Data that exists only there is lost." } else { "" };
+    format!("This {action} the volume {} ({path}; {health}, {state}).{loss}", short(id))
+}
+
+/// Says what to do with a replaced volume that still works.
+fn report_drain(Volume { id, path, .. }: &Volume) {
+    say!(
+        "The old volume ({path}) is being drained. Keep its disk until it is empty: `holdall status` \
+         shows the progress. Then remove it with `holdall volume remove {}`.",
+        short(id)
+    );
 }
 
 /// Maximum time for the reply to a replacement, before which the server lists the directories of all volumes.

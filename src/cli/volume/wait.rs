@@ -5,11 +5,11 @@ use std::time::Duration;
 use std::time::Instant;
 
 use indicatif::ProgressBar;
-use indicatif::ProgressStyle;
 
 use super::obstacle::RepairObstacle;
 use super::obstacle::RepairWatch;
 use crate::cli::human;
+use crate::cli::progress;
 use crate::cli::remote::AdminClient;
 use crate::cli::terminal::say_aside;
 use holdall_core::base::printable;
@@ -78,24 +78,14 @@ struct ProgressDisplay {
 
 impl ProgressDisplay {
     fn new(is_quiet: bool) -> Self {
-        let bar = (!is_quiet && std::io::stderr().is_terminal()).then(|| {
-            let bar = ProgressBar::new(0);
-            let form = "{prefix} {wide_bar} {bytes} of {total_bytes}  {bytes_per_sec}  {msg}";
-            if let Ok(style) = ProgressStyle::with_template(form) {
-                bar.set_style(style);
-            }
-            bar
-        });
+        let form = "{prefix} {wide_bar} {bytes} of {total_bytes}  {bytes_per_sec}  {msg}";
+        let bar = (!is_quiet && std::io::stderr().is_terminal()).then(|| progress::bar(0, form));
         Self { bar, is_quiet, line: None, has_named_obstacle: false }
     }
 
     fn show(&mut self, progress: &Progress, obstacle: Option<&RepairObstacle>) {
         if let Some(obstacle) = obstacle.filter(|_| !self.is_quiet && !self.has_named_obstacle) {
-            let say = || say_aside!("This may not finish: {obstacle}.");
-            match &self.bar {
-                Some(bar) => bar.suspend(say),
-                None => say(),
-            }
+            say_aside!("This may not finish: {obstacle}.");
             self.has_named_obstacle = true;
         }
         match &self.bar {

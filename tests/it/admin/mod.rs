@@ -3,9 +3,11 @@
 mod api;
 mod command;
 mod compression;
+mod confirmation;
 mod crowd;
 mod doctor;
 mod event_targets;
+mod finding;
 mod parity;
 #[path = "../../../crates/front/src/api/admin/tests/schema.rs"]
 mod schema;

@@ -1,6 +1,8 @@
 //! Commands, settings, routes, metrics and names of a released version stay. `surface.txt` of each release has a line
 //! for each of them, which [`collect`] found by running its binary; the same search in the binary of this build must
 //! find all of these lines again. Further lines are additions.
+//!
+//! `--help` omits the released spellings that have a newer one, so `src/cli/spelling_tests.rs` checks the commands and options.
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -93,7 +95,9 @@ fn compare(release: &str, found: &Lines) {
         let is_left_out = !cfg!(feature = "select") && line.contains("SelectObjectContent");
         is_left_out || WITHDRAWN.iter().any(|(withdrawn, _)| *withdrawn == line)
     };
-    let missing = recorded.lines().filter(|line| !found.contains(*line) && !is_withdrawn(line));
+    let lines =
+        recorded.lines().filter(|line| !line.starts_with("command: ") && !line.starts_with("option: "));
+    let missing = lines.filter(|line| !found.contains(*line) && !is_withdrawn(line));
     let missing: Vec<String> = missing.map(|line| format!("  {line}\n")).collect();
     assert!(
         missing.is_empty(),
@@ -109,7 +113,9 @@ fn compare(release: &str, found: &Lines) {
 #[expect(clippy::disallowed_methods, reason = "a file of the repository")]
 fn record() {
     let release = std::env::var("RELEASE").expect("RELEASE names the directory of the release");
-    let lines: Vec<String> = collect().into_iter().map(|line| line + "\n").collect();
+    let mut lines = collect();
+    commands(&mut lines, &[]);
+    let lines: Vec<String> = lines.into_iter().map(|line| line + "\n").collect();
     std::fs::write(file(&release), lines.concat()).unwrap();
 }
 
@@ -117,10 +123,9 @@ fn file(release: &str) -> String {
     format!("{}/tests/fixtures/released/{release}/surface.txt", env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Returns a line for everything that a user can rely on.
+/// Returns a line for everything that a user can rely on, except for the command line.
 fn collect() -> Lines {
     let mut lines = Lines::new();
-    commands(&mut lines, &[]);
     settings(&mut lines);
     minio_variables(&mut lines);
     let server = Scene::start();
@@ -152,7 +157,8 @@ fn commands(lines: &mut Lines, path: &[&str]) {
             (0, _) => section = line,
             // Options with and without a short form.
             (2 | 6, _) if first.starts_with('-') => option(lines, &command, &words, line),
-            (2, "Commands:") if *first != "help" => {
+            // The list of all commands has a heading for each task.
+            (2, _) if (section == "Commands:" || path.is_empty()) && *first != "help" => {
                 lines.insert(format!("command: {command} {first}"));
                 commands(lines, &[path, &[*first]].concat());
             }

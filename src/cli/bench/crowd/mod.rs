@@ -24,6 +24,7 @@ use super::client::Signer;
 use super::process::Processes;
 use super::units::parse_duration;
 use super::units::parse_size;
+use crate::cli::secret;
 use holdall_core::tls::ClientFiles;
 use holdall_core::tls::Connector;
 
@@ -42,9 +43,11 @@ pub struct CrowdArgs {
     /// Access key of the root user
     #[arg(long, env = "AWS_ACCESS_KEY_ID")]
     access_key: String,
-    /// Secret key of the root user
-    #[arg(long, env = "AWS_SECRET_ACCESS_KEY", hide_env_values = true)]
-    secret_key: String,
+    /// File with the secret key of the root user [default: the value of AWS_SECRET_ACCESS_KEY]
+    #[arg(long, value_name = "FILE", required_unless_present = "secret_key")]
+    secret_key_file: Option<PathBuf>,
+    #[arg(long, env = "AWS_SECRET_ACCESS_KEY", hide = true)]
+    secret_key: Option<String>,
     /// Region for the signatures of requests
     #[arg(long, default_value = "us-east-1", env = "AWS_REGION")]
     region: String,
@@ -95,6 +98,7 @@ pub struct CrowdArgs {
 /// The deployment that is measured.
 struct Site {
     args: CrowdArgs,
+    secret_key: String,
     s3: Options,
     console: Options,
 }
@@ -121,11 +125,18 @@ impl Site {
                 tls,
             })
         };
-        Ok(Self { s3: options(&args.endpoint, false)?, console: options(&args.console, true)?, args })
+        let secret_key =
+            secret::file_or(args.secret_key_file.as_deref(), args.secret_key.as_deref())?.unwrap_or_default();
+        Ok(Self {
+            s3: options(&args.endpoint, false)?,
+            console: options(&args.console, true)?,
+            secret_key,
+            args,
+        })
     }
 
     fn root(&self) -> Signer {
-        self.signer(&self.args.access_key, &self.args.secret_key)
+        self.signer(&self.args.access_key, &self.secret_key)
     }
 
     fn signer(&self, access_key: &str, secret_key: &str) -> Signer {
