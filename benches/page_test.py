@@ -5,6 +5,7 @@ import pathlib
 import tempfile
 import unittest
 
+import chart
 import page
 
 BENCHES = pathlib.Path(__file__).resolve().parent
@@ -32,7 +33,11 @@ class Page(unittest.TestCase):
         return [line for line in page.page(self.folder).splitlines() if line.startswith(f"| {workload}")]
 
     def test_the_page_in_the_repository_has_the_recorded_results(self):
-        self.assertEqual((BENCHES.parent / "benches/performance.md").read_text(encoding="utf-8"), page.page(BENCHES / "results"))
+        self.assertEqual((BENCHES / "performance.md").read_text(encoding="utf-8"), page.page(BENCHES / "results"))
+
+    def test_the_chart_in_the_repository_has_the_recorded_results(self):
+        drawn = chart.chart(page.read_run(BENCHES / "results", "servers"))
+        self.assertEqual((BENCHES.parent / "docs/images/performance.svg").read_text(encoding="utf-8"), drawn)
 
     def test_a_row_has_medians_and_ratios_to_the_best_other_server(self):
         ours = [measured("holdall", rate) for rate in (100, 400, 4000)]

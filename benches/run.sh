@@ -256,4 +256,7 @@ fi
 
 python3 "$repository/benches/page.py" "$results" >"$scratch/page.md"
 cp "$scratch/page.md" "$output"
+if [ "$output" = "$repository/benches/performance.md" ]; then
+    "$repository/benches/chart.py" "$results" >"$repository/docs/images/performance.svg"
+fi
 echo "written: $output"

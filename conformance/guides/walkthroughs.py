@@ -58,8 +58,8 @@ def all_pages(_: None) -> None:
     equal(set(filter(client_blocks, pages)) - WALKED, ELSEWHERE.keys() | NEED_SYSTEMD, "the pages without a walkthrough")
 
 
-@walkthrough("README.md")
-def readme(guide: Guide) -> None:
+@walkthrough("docs/start/first-server.md")
+def first_server(guide: Guide) -> None:
     guide.server.start()
     guide.run("mkdir Pictures; echo cat >Pictures/cat.jpg")
     guide.replacements |= {"ID=…": f"ID={ROOT_KEY[0]}", "KEY=…": f"KEY={ROOT_KEY[1]}"}

@@ -223,7 +223,7 @@ impl<'writer> FormatFields<'writer> for PrintableFields {
     }
 }
 
-/// Format of a log with one JSON object in each line. `docs/guides/monitoring.md` lists the fields.
+/// Format of a log with one JSON object in each line. `docs/reference/logs.md` lists the fields.
 ///
 /// It adds two things to the format of the library: the date in the field `@timestamp`, which data streams of Elasticsearch require, and
 /// the ids of the request that the thread works for.

@@ -11,7 +11,7 @@
 //! permissions of an operation are checked before it changes anything. The module is pure: no I/O, no clock.
 //!
 //! `ops` calls this module. The module does not depend on HTTP requests, signatures or stored objects.
-//! `docs/guides/identity.md` lists the differences from AWS. A document that came from MinIO keeps MinIO's meaning (`document::minio`).
+//! `docs/reference/policies.md` lists the differences from AWS. A document that came from MinIO keeps MinIO's meaning (`document::minio`).
 
 mod access_request;
 mod arn;
