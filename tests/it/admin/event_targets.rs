@@ -169,6 +169,26 @@ fn events_that_nobody_delivers_are_a_problem() {
 }
 
 #[test]
+fn events_for_an_arn_of_aws_without_a_target_are_a_problem() {
+    const QUEUE: &str = "arn:aws:sqs:us-east-1:1:q";
+    let process = Process::start(1, &[]);
+    process.run_ok(&["job", "pause", "event-delivery"]);
+    assert_eq!(process.s3().put("/photos", "").status, 200);
+    assert_eq!(process.s3().put("/photos?notification", rule().replace(ARN, QUEUE)).status, 200);
+    process.run_ok(&["status"]);
+    assert_eq!(process.s3().put("/photos/a", "").status, 200);
+    let status = process.run(&["status"]);
+    assert!(status.code == 1 && status.out.contains(&format!("wait for {QUEUE}, but")), "{status:?}");
+    let url = format!("http://{}/#arn={QUEUE}", Hook::start("200 OK").address);
+    process.run_ok(&["event-target", "add", "hook", &url]);
+    let status = process.run(&["status"]);
+    assert!(
+        status.out.contains("delivery is paused") && !status.out.contains("no such target"),
+        "{status:?}"
+    );
+}
+
+#[test]
 fn the_status_reports_dropped_events() {
     let process = Process::start_with(1, &[], &[("HOLDALL_EVENTS_WAITING_MAX", "1000")]);
     let url = format!("http://{}/", Hook::start("200 OK").address);

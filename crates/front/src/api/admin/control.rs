@@ -58,6 +58,12 @@ pub trait AdminBackend: Send + Sync {
     /// Returns the targets of event notifications.
     fn event_targets(&self) -> BackendFuture<'_, Vec<EventTarget>>;
 
+    /// Returns whether one of the targets that [`Self::event_targets`] has last returned has this ARN, also as its second one.
+    #[doc(hidden)]
+    fn has_event_target(&self, _arn: &str) -> bool {
+        true
+    }
+
     /// Puts a test message into the queue of a target.
     fn send_test_event(&self, arn: String) -> BackendFuture<'_, ()>;
 

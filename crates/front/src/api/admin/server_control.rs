@@ -134,6 +134,10 @@ impl admin::AdminBackend for ServerControl {
         })
     }
 
+    fn has_event_target(&self, arn: &str) -> bool {
+        self.event_targets.contains(arn)
+    }
+
     fn send_test_event(&self, arn: String) -> BackendFuture<'_, ()> {
         Box::pin(async move {
             let sent = self.store()?.job_state().send_test_event(&arn).await;
@@ -178,6 +182,11 @@ impl admin::AdminBackend for ServerControl {
     fn change(&self, change: MembershipChange) -> BackendFuture<'_, VolumeId> {
         Box::pin(async move {
             let store = self.store()?;
+            if let MembershipChange::Drain(id, false) = change
+                && let Some(reason) = store.volumes().drain_shortage(id).await.map_err(membership_error)?
+            {
+                return Err(AdminError::new(AdminErrorKind::Conflict, reason));
+            }
             let changed = match change {
                 MembershipChange::Add(path) => store.volumes().add(&path).await,
                 MembershipChange::Drain(id, force) => store.volumes().drain(id, force).await.map(|()| id),

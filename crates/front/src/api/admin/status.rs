@@ -17,6 +17,7 @@ use super::replication_report::TargetReport;
 use super::replication_report::report;
 use super::server_control::redundancy_document;
 use super::wire;
+use crate::base::MAIN_CANONICAL_ID;
 use crate::s3::date;
 use crate::s3::name::BucketName;
 use crate::s3::notification::LOCAL_TARGET;
@@ -118,7 +119,7 @@ async fn add_data(
         Some(store) => {
             let redundancy = store.maintenance().redundancy().await?;
             let report = ProtectionReport::of(&store, &redundancy).await?;
-            let refusal = store.health().write_refusal().map(|why| format!("all writes fail: {why}"));
+            let refusal = store.health().write_refusal();
             survey.report(
                 ComponentKind::Writes,
                 "",
@@ -194,7 +195,7 @@ async fn add_event_targets(
     }
     survey.add_problems(ComponentKind::Job, "event-delivery", paused);
     if let Some(store) = state.store.upgrade() {
-        let unknown = events_without_target(&store, &targets).await?;
+        let unknown = events_without_target(state, &store).await?;
         for (arn, problem) in unknown.into_iter().chain(lost_events(&store).await?) {
             survey.add_problems(ComponentKind::EventTarget, &arn, [problem]);
         }
@@ -229,7 +230,7 @@ async fn lost_events(store: &Store) -> Result<Vec<(String, String)>, store::Erro
         let (arn, events, last) =
             (&lost.arn, health::count(lost.count, "event", "events"), date::iso(lost.last));
         let reason = format!(
-            "the server has dropped {events} for {arn}, the last at {last}, because too many waited or they waited too long; this report ends a day later"
+            "the server has dropped {events} for {arn}, the last at {last}, because too many waited or they waited too long; this notice clears a day later"
         );
         reasons.push((arn.clone(), reason));
     }
@@ -238,16 +239,19 @@ async fn lost_events(store: &Store) -> Result<Vec<(String, String)>, store::Erro
 
 /// Returns the ARN and a reason for each target that a rule names and that events wait for, although this server does not have it.
 async fn events_without_target(
+    state: &AdminState,
     store: &Store,
-    targets: &[wire::EventTarget],
 ) -> Result<Vec<(String, String)>, store::Error> {
     let (jobs, mut reasons) = (store.job_state(), Vec::new());
-    let is_unknown =
-        |arn: &String| arn.starts_with(LOCAL_TARGET) && targets.iter().all(|target| target.arn != *arn);
+    let is_unknown = |arn: &String| !state.backend.has_event_target(arn);
     for arn in jobs.awaited_targets().await?.into_iter().filter(is_unknown) {
         let Some((_, first)) = jobs.events_for(&arn, None, 1).await?.pop() else { continue };
         let Ok(name) = BucketName::new(&first.record.bucket) else { continue };
         let Some(bucket) = store.buckets().get(&name).await? else { continue };
+        // Rules with ARNs of AWS are not validated, and a tenant must not be able to make the deployment unhealthy with them.
+        if !arn.starts_with(LOCAL_TARGET) && bucket.record.owner != MAIN_CANONICAL_ID {
+            continue;
+        }
         let rules = bucket.record.shared::<BucketNotifications>()?;
         if rules.is_some_and(|rules| rules.0.rules.iter().any(|rule| rule.target() == arn)) {
             let reason = format!(
