@@ -7,6 +7,8 @@ use std::sync::Arc;
 
 use crate::server::Error;
 use crate::server::observe::absolute_path;
+use crate::server::ownership::check_user;
+use crate::server::ownership::would_spoil_lock;
 use crate::server::plan::PlanError;
 use holdall_core::base::DeploymentId;
 use holdall_core::sys::disk::Disk;
@@ -96,6 +98,13 @@ pub(super) fn open(given: &[PathBuf]) -> Result<LockedDeployment, Error> {
     search.finish(&given)
 }
 
+/// Like [`open`], for a command that writes to the volumes.
+pub(super) fn open_for_change(given: &[PathBuf]) -> Result<LockedDeployment, Error> {
+    let opened = open(given)?;
+    check_user(&Vec::from_iter(opened.volumes.iter().map(|volume| volume.root().to_owned())))?;
+    Ok(opened)
+}
+
 impl VolumeSearch {
     /// Opens the volume at a path. Returns the paths of all volumes in its roster.
     fn inspect(&mut self, path: &Path, is_given: bool) -> Result<Vec<PathBuf>, Error> {
@@ -173,6 +182,10 @@ fn voters(volumes: &[Arc<Volume>], replicas: &[PathBuf], roster: Option<&Roster>
 
 /// Locks a volume. A volume on a read-only file system that has no lock file was never used by a server.
 fn lock(path: &Path) -> Result<Option<FileLock>, Error> {
+    // Without the file, no server is running there.
+    if would_spoil_lock(path) {
+        return Ok(None);
+    }
     match Volume::lock(&RealDisk, path) {
         Ok(Some(lock)) => Ok(Some(lock)),
         Ok(None) => Err(Error::Locked(path.to_owned())),

@@ -57,7 +57,7 @@ pub fn plan(config: &Config, volume: &str) -> Result<SoleVoter, Error> {
 /// # Errors
 /// The same as for [`plan`], or a roster cannot be written.
 pub fn run(config: &Config, volume: &str) -> Result<SoleVoter, Error> {
-    let opened = open::open(&config.storage.volumes)?;
+    let opened = open::open_for_change(&config.storage.volumes)?;
     let (sole, id) = inspect(config, &opened, volume)?;
     for (from, to) in &sole.moved {
         rename(from, to)?;

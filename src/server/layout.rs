@@ -3,6 +3,7 @@
 
 use super::Error;
 use super::credentials::LoadedCredentials;
+use super::ownership::check_user;
 use super::plan::PlanError;
 use super::storage;
 use super::storage::EngineAccess;
@@ -34,6 +35,14 @@ pub(super) fn open_storage(
         let Error::Volumes(PlanError::TooFewVolumes { volumes, .. }) = &error else { return error };
         layout.shortage(*volumes).map_or(error, |shortage| refusal(&shortage))
     })
+}
+
+/// Opens the storage for a command, which must leave it usable for the server.
+pub(super) fn open_for_command(config: &Config, machine: &Machine) -> Result<OpenedStorage, Error> {
+    if !config.storage.engines.are_distributed() {
+        check_user(&config.storage.volumes)?;
+    }
+    open_storage(config, machine, EngineAccess::of(config))
 }
 
 /// Opens the store. If the volumes are too few for an optional parity, it keeps copies, and `layout` loses the parity.

@@ -7,7 +7,7 @@ use zeroize::Zeroizing;
 
 use super::Error;
 use super::credentials;
-use super::layout::open_storage;
+use super::layout::open_for_command;
 use super::open_store;
 use super::storage;
 use super::storage::EngineAccess;
@@ -93,7 +93,7 @@ pub(crate) fn migrate_to_volumes(config: &Config, volumes: Vec<PathBuf>) -> Resu
     };
     let mut config = config.clone();
     (config.storage.engines, config.storage.volumes) = (Engines::default(), volumes);
-    let opened = open_storage(&config, &machine, EngineAccess::of(&config))?;
+    let opened = open_for_command(&config, &machine)?;
     let files = opened.credential_files();
     let root = credentials::load_or_generate(&config.credentials, &files, machine.entropy.as_ref())?;
     let (store, _) = open_store(&config, &opened, &root, &machine)?;

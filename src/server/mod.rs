@@ -27,6 +27,7 @@ mod error;
 mod events;
 mod first_administrator;
 mod jobs;
+mod last_commit;
 mod layout;
 mod listeners;
 mod live_settings;
@@ -35,6 +36,7 @@ pub(crate) mod migration;
 mod new_deployment;
 pub(crate) mod observe;
 mod open_files;
+pub(crate) mod ownership;
 mod pages;
 pub mod part_store;
 pub(crate) mod plan;
@@ -107,6 +109,7 @@ use holdall_store::store::Store;
 
 use certificates::CertificateJob;
 use credentials::LoadedCredentials;
+use last_commit::LastCommit;
 use sockets::Sockets;
 use storage::EngineAccess;
 use storage::OpenedStorage;
@@ -158,6 +161,7 @@ pub struct RunningServer {
     store: Arc<Store>,
     /// `None` if there are no volumes.
     open_handles: Option<OpenHandles>,
+    last_commit: Option<LastCommit>,
 }
 
 /// Starts the server with checked settings.
@@ -232,6 +236,7 @@ fn start_on(
         credentials::load_or_generate(&config.credentials, &credential_files, machine.entropy.as_ref())?;
     let (store, layout) = open_store(config, opened, &root, &machine)?;
     let store = Arc::new(with_rules(store, config, access));
+    let last_commit = LastCommit::check(config, opened, &store)?;
     let mut banner = StartupBanner::new(config, opened, &root, addresses).with_layout(layout, &store)?;
     banner.webdav = pages.webdav_address;
     let is_stopping = Arc::new(AtomicBool::new(false));
@@ -290,6 +295,7 @@ fn start_on(
         traces,
         store,
         open_handles: None,
+        last_commit,
     };
     Ok((running, banner))
 }
@@ -341,6 +347,9 @@ impl RunningServer {
             let _ = traces.shutdown_with_timeout(LAST_TRACES_TIMEOUT);
         }
         self.store.engines().leave().await;
+        if let Some(last_commit) = &self.last_commit {
+            last_commit.record(self.store.newest_commit());
+        }
         drop(self.store);
         if let Some(handles) = self.open_handles {
             handles.close();

@@ -17,7 +17,6 @@ use super::master_key::LoadedRing;
 use super::master_key::OperatorKeys;
 use super::open_store;
 use super::plan::PlanError;
-use super::storage::EngineAccess;
 use super::storage::OpenedStorage;
 use super::storage::runtime;
 use super::system_machine;
@@ -189,7 +188,6 @@ pub(crate) fn give_up_master_key(
 /// A server runs, the site is no primary, or the key cannot be opened or stored.
 #[doc(hidden)]
 pub fn rotate_deployment_key(config: &Config, keeps_root_credentials: bool) -> Result<usize, Error> {
-    master_key::check_user(&config.storage.volumes)?;
     let machine = system_machine()?;
     super::storage::check_exists(config)?;
     with_store(config, &machine, |store, opened| {
@@ -240,7 +238,7 @@ fn with_store<T>(
     machine: &Machine,
     work: impl FnOnce(&Store, &OpenedStorage) -> Result<T, Error>,
 ) -> Result<T, Error> {
-    let opened = layout::open_storage(config, machine, EngineAccess::of(config))?;
+    let opened = layout::open_for_command(config, machine)?;
     opened.check_moved()?;
     let root = LoadedCredentials {
         access_key: String::new(),

@@ -149,7 +149,7 @@ pub fn run(
     options: RebuildOptions,
     progress: &dyn ProgressReporter,
 ) -> Result<Rebuilt, Error> {
-    let opened = open::open(&config.storage.volumes)?;
+    let opened = open::open_for_change(&config.storage.volumes)?;
     let plan = Plan::of(&opened);
     let database = Database::create(&plan, config)?;
     let mut rebuilt = Rebuilt::default();

@@ -21,7 +21,6 @@ use holdall_core::sys::disk::read_private_file;
 use holdall_core::sys::disk::read_short_file;
 use holdall_core::sys::disk::read_text_file;
 use holdall_core::sys::disk::replace_private_file;
-use holdall_core::sys::disk::would_lock_out_owner;
 use holdall_store::store::KEY_FILE;
 
 /// Number of volumes with a copy of the file.
@@ -32,17 +31,6 @@ const FILE_BYTES_MAX: u64 = 1 << 20;
 
 /// Number of bytes in which a damaged ring can differ from the original. Two random keys differ in nearly all their 32 bytes.
 const DAMAGED_BYTES_MAX: usize = 16;
-
-/// Refuses root on the volumes of another user, whose server could not start afterwards.
-pub(in crate::server) fn check_user(volumes: &[PathBuf]) -> Result<(), Error> {
-    match volumes.iter().find(|volume| would_lock_out_owner(&volume.join(KEY_FILE))) {
-        Some(volume) => Err(Error::Other(format!(
-            "{} belongs to another user; run the command as that user",
-            volume.display()
-        ))),
-        None => Ok(()),
-    }
-}
 
 /// A file that is missing, unreadable or not hexadecimal, with the number of keys that it may have.
 struct UnreadKeys(usize);

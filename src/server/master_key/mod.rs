@@ -33,7 +33,6 @@ use holdall_engines::meta::records::SiteProgress;
 use holdall_store::store::KEY_FILE;
 use holdall_store::store::PrivateFile;
 
-pub(super) use self::key_files::check_user;
 pub(super) use self::sealing::OperatorKeys;
 pub(super) use self::sealing::open;
 
