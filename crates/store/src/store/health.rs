@@ -188,16 +188,17 @@ impl StoreHealth<'_> {
         self.store.check_ready().and_then(|()| self.store.site.role.check_last_known())
     }
 
-    /// Returns why a server with volumes refuses all writes now, and what its operator can do.
+    /// Returns which writes a server with volumes refuses now, why, and what its operator can do.
     pub fn write_refusal(self) -> Option<String> {
         let has_room = |()| if self.store.parts.has_room_for_rows() { Ok(()) } else { Err(Error::NoSpace) };
-        match self.store.check_ready().and_then(has_room).err()? {
-            _ if self.is_trial() => Some(TRIAL.to_owned()),
-            Error::NoSpace => Some("the disks are full; delete objects, or add a volume".to_owned()),
-            error => {
-                Some(format!("{}; bring the failed volumes back, or see docs/guides/recovery.md", reason(error)))
-            }
-        }
+        Some(match self.store.check_ready().and_then(has_room).err()? {
+            _ if self.is_trial() => format!("all writes fail: {TRIAL}"),
+            Error::NoSpace => "uploads fail: the disks are full; delete objects, or add a volume".to_owned(),
+            error => format!(
+                "all writes fail: {}; bring the failed volumes back, or see docs/guides/recovery.md",
+                reason(error)
+            ),
+        })
     }
 
     /// Returns whether the server is a read-only trial.

@@ -115,7 +115,7 @@ async fn a_full_store_refuses_new_users_but_changes_and_deletes_them() {
         assert!(timer::since(begun) < Duration::from_secs(20), "nobody noticed that it is full");
         timer::sleep(Duration::from_millis(20)).await;
     }
-    assert!(store.health().write_refusal().unwrap().starts_with("the disks are full"));
+    assert!(store.health().write_refusal().unwrap().starts_with("uploads fail: the disks are full"));
     let there = store.identities().get::<records::Empty>(&key("ann")).await.unwrap().unwrap();
     let mut rewritten = Transaction::new();
     rewritten.expect(Expect::Revision(key("ann"), there.revision));
