@@ -6,6 +6,7 @@ mod compression;
 mod confirmation;
 mod crowd;
 mod doctor;
+mod erasure;
 mod event_targets;
 mod finding;
 mod parity;
