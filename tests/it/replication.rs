@@ -55,17 +55,22 @@ fn settle(source: &Process) {
 
 #[test]
 fn a_bucket_stays_until_its_target_has_its_deletions() {
-    let (source, mut target, id) = replicated();
-    let client = source.s3();
-    let version =
-        format!("/photos/key?versionId={}", client.head("/photos/key").header("x-amz-version-id").unwrap());
-    target.stop();
-    assert_eq!(client.delete("/photos").code(), "BucketNotEmpty");
-    assert_eq!(client.delete(&version).status, 204);
-    let refused = client.delete("/photos").text();
-    assert!(refused.contains(&format!("holdall replication remove {id} --force")), "{refused}");
-    source.run_ok(&["replication", "remove", &id, "--force"]);
-    assert_eq!(client.delete("/photos").status, 204);
+    for is_administrator in [false, true] {
+        let (source, mut target, id) = replicated();
+        let client = source.s3();
+        let head = client.head("/photos/key");
+        let version = format!("/photos/key?versionId={}", head.header("x-amz-version-id").unwrap());
+        target.stop();
+        assert_eq!(client.delete("/photos").code(), "BucketNotEmpty");
+        assert_eq!(client.delete(&version).status, 204);
+        let refused = client.delete("/photos").text();
+        assert!(refused.contains(&format!("holdall replication remove {id} --force")), "{refused}");
+        match is_administrator {
+            true => drop(source.run_ok(&["replication", "remove", &id, "--force"])),
+            false => assert_eq!(client.delete("/photos?replication").status, 204),
+        }
+        assert_eq!(client.delete("/photos").status, 204);
+    }
 }
 
 #[test]

@@ -6,7 +6,6 @@ use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
-use crate::s3::versioning::Versioning;
 use crate::store::DeleteBucketOutcome;
 use crate::store::Store;
 use crate::store::records;
@@ -26,12 +25,13 @@ pub async fn run(call: &OperationContext<'_>, bucket: &BucketName) -> Result<(),
 }
 
 /// Deletes a bucket if it is empty and its replication targets have its deletions. Their queues end with the bucket.
+/// An owner who has deleted the replication configuration has given them up.
 pub(in crate::ops) async fn delete_if_empty(
     store: &Store,
     row: &records::Bucket,
     name: &BucketName,
 ) -> Result<DeleteBucketOutcome, Error> {
-    if row.versioning().map_err(crate::store::Error::from)? != Versioning::Never {
+    if row.shared::<records::BucketReplication>().map_err(crate::store::Error::from)?.is_some() {
         // This comes first, so that the queues have the deletion of the last version.
         if store.buckets().usage(row.id).await?.objects != 0 {
             return Ok(DeleteBucketOutcome::NotEmpty);
@@ -48,8 +48,8 @@ pub(in crate::ops) async fn delete_if_empty(
 fn not_replicated(target: &str, age: Duration) -> Error {
     let code = if age < COPY_TIME { ErrorCode::ServiceUnavailable } else { ErrorCode::InvalidBucketState };
     let message = format!(
-        "The replication target {target} has not received all deletions of this bucket yet. Try again later. An \
-         administrator can discard them with `holdall replication remove {target} --force`."
+        "The replication target {target} has not received all deletions of this bucket yet. Try again later. To \
+         discard them, delete the replication configuration, or run `holdall replication remove {target} --force`."
     );
     Error::with(code, message)
 }
