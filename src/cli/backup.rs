@@ -276,7 +276,11 @@ pub(super) fn run(args: &BackupArgs) -> anyhow::Result<()> {
             if removes {
                 confirmation.ask("delete", || Ok(format!("This deletes the damaged files in {target}.")))?;
             }
-            verify(&args.target(target)?, &args.remote, id.as_deref(), removes)
+            let target = args.target(target)?;
+            if *remove_damaged && confirmation.dry_run {
+                name_damaged_backups(&target, &args.remote)?;
+            }
+            verify(&target, &args.remote, id.as_deref(), removes)
         }
         BackupCommand::Restore(BackupRestoreArgs { target, id, bucket: Some(bucket), into, .. }) => {
             let request = NewBucketRestore {
@@ -308,9 +312,13 @@ fn remove(
     confirmation: ConfirmationArgs,
 ) -> anyhow::Result<()> {
     let loss = if releases_archive { " Its backups lose the content that only the archive has." } else { "" };
-    confirmation.ask("remove", || Ok(format!("This stops all backups to {target}.{loss}")))?;
-    let path = format!("/admin/v1/backups/{}", BackupPlan::id_of(&location(target)?));
-    remote.delete(&path, force_query(releases_archive))
+    let id = BackupPlan::id_of(&location(target)?);
+    confirmation.ask("remove", || {
+        let list: BackupPlanList = remote.get("/admin/v1/backups")?;
+        ensure!(list.plans.iter().any(|plan| plan.id == id), "the server does not know the target {target}");
+        Ok(format!("This stops all backups to {target}.{loss}"))
+    })?;
+    remote.delete(&format!("/admin/v1/backups/{id}"), force_query(releases_archive))
 }
 
 fn create(remote: &mut AdminClient, options: &RemoteArgs, request: &NewBackup) -> anyhow::Result<()> {
@@ -465,6 +473,18 @@ fn list(target: &BackupTarget, options: &RemoteArgs) -> anyhow::Result<()> {
     options.print(&serde_json::json!({ "backups": backups }), table)?;
     ensure!(damaged.is_empty(), damaged.join("; "));
     Ok(())
+}
+
+/// Names the backups that `verify --remove-damaged` deletes, whichever one it verifies.
+fn name_damaged_backups(target: &BackupTarget, options: &RemoteArgs) -> anyhow::Result<()> {
+    with_repository(target, options, async |repository| {
+        for id in repository.backup_ids().await? {
+            if let Err(RecoveryError::Damaged { name, .. }) = repository.manifest(Some(&id)).await {
+                say_aside!("This deletes {name}, which is damaged.");
+            }
+        }
+        Ok(())
+    })
 }
 
 fn verify(

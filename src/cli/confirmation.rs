@@ -61,5 +61,9 @@ impl ConfirmationArgs {
 fn is_typed(word: &str) -> bool {
     let mut answer = String::new();
     terminal::prompt(&format!("Type \"{word}\" to continue: "));
-    std::io::stdin().read_line(&mut answer).is_ok() && answer.trim() == word
+    let is_typed = std::io::stdin().read_line(&mut answer).is_ok() && answer.trim() == word;
+    if !is_typed {
+        terminal::print_aside(format!("The answer was not \"{word}\"."));
+    }
+    is_typed
 }

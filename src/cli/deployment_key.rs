@@ -15,6 +15,8 @@ use super::terminal::say;
 use super::terminal::say_aside;
 use crate::server;
 use holdall_core::config::Config;
+use holdall_core::sys::disk::RealDisk;
+use holdall_engines::volume::VolumeIdentity;
 
 #[derive(Args)]
 pub(super) struct DeploymentKeyArgs {
@@ -87,6 +89,12 @@ fn rotate(config: &Config, keeps_root_credentials: bool) -> anyhow::Result<()> {
 /// Runs `holdall deployment-key give-up`.
 pub(super) fn give_up(stopped: &StoppedArgs, confirmation: ConfirmationArgs) -> anyhow::Result<()> {
     let (config, mut count, mut printed) = (stopped.load_as_server()?.config, 0, Ok(()));
+    let is_old = |volume: &PathBuf| VolumeIdentity::has_earlier_format(&RealDisk, volume);
+    anyhow::ensure!(
+        !(confirmation.dry_run && config.storage.volumes.iter().any(is_old)),
+        "an earlier release has written these volumes, and listing their secrets would upgrade them; try this on a copy, \
+         without --dry-run"
+    );
     server::give_up_master_key(&config, false, |item| {
         count += 1;
         match stopped.json {

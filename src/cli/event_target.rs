@@ -160,6 +160,9 @@ pub(super) fn run(args: &EventTargetArgs) -> anyhow::Result<()> {
         }
         Command::Remove { id, force, confirmation } => {
             confirmation.ask("remove", || {
+                let all: CountedEventTargets = remote.get("/admin/v1/event-targets")?;
+                let is_named = |one: &CountedEventTarget| one.target.arn.contains(&format!(":{id}"));
+                anyhow::ensure!(all.targets.iter().any(is_named), "there is no target {id}");
                 Ok(format!("This removes the target {id}. Events that wait for it are deleted after a day."))
             })?;
             remote.delete(&path(id), force_query(*force))?;

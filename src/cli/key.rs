@@ -111,8 +111,9 @@ pub(super) fn run(args: &KeyArgs) -> anyhow::Result<()> {
             remote.change("POST", &format!("/admin/v1/keys?{account}"), Some(&create.document()?))?
         }
         Command::Delete { key, confirmation } => {
-            confirmation
-                .ask("delete", || Ok(format!("This deletes the key {key}, and revokes its sessions.")))?;
+            confirmation.ask("delete", || {
+                Ok(format!("If the key {key} exists, this deletes it and revokes its sessions."))
+            })?;
             remote.delete(&path_of(key), "")?;
             say!("Deleted the key {key}.");
             return Ok(());

@@ -8,7 +8,6 @@ use super::check::output;
 use super::check::print;
 use super::check::progress::Bar;
 use super::confirmation::ConfirmationArgs;
-use super::terminal;
 use crate::check::rebuild;
 use crate::check::rebuild::RebuildOptions;
 use crate::check::vote;
@@ -89,8 +88,8 @@ pub(super) fn rebuild(
 ) -> anyhow::Result<()> {
     let config = config_of(stopped)?;
     let plan = rebuild::plan(&config)?;
-    if !stopped.json {
-        terminal::print_if_open(output::plan(&plan));
+    if !stopped.json || confirmation.dry_run {
+        print(stopped.json, &plan, output::plan)?;
     }
     if let Some((path, commit)) = plan.usable.first().filter(|_| !force) {
         anyhow::bail!(
@@ -114,8 +113,8 @@ pub(super) fn adopt(
 ) -> anyhow::Result<()> {
     let config = config_of(stopped)?;
     let plan = vote::plan(&config, volume)?;
-    if !stopped.json {
-        terminal::print_if_open(output::sole_voter(&plan));
+    if !stopped.json || confirmation.dry_run {
+        print(stopped.json, &plan, output::sole_voter)?;
     }
     confirmation.require("keep one", "")?;
     print(stopped.json, &vote::run(&config, volume)?, |sole| {

@@ -176,7 +176,7 @@ pub fn main() -> ExitCode {
         Command::Key(args) => key::run(&args),
         Command::EventTarget(args) => event_target::run(&args),
         Command::Replication(args) => replication::run(&args),
-        Command::Import(args) => import::run(&args),
+        Command::Import(args) => import::run(args),
         Command::Migrate(args) => migrate::run(&args),
         Command::Engines(args) => engines::run(&args),
         Command::Database(args) => database::run(&args),

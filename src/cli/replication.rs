@@ -118,7 +118,8 @@ Examples:
     #[command(after_help = "\
 Compares the version ids, sizes, ETags, headers, metadata, tags and locks of all versions. Versions
 that only the target has are shown, but are no difference. With --repair, only the differences that
-no new copy can resolve count for the exit code.
+no new copy can resolve count for the exit code. The server records each comparison for its status,
+also with --dry-run, which only turns --repair off.
 
 Examples:
   holdall replication verify 3f9a1c07

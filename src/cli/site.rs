@@ -153,14 +153,13 @@ fn save_identities(
     let mut other = AdminClient::new(&options.at(&request.url)?)?;
     let site: SiteDocument = other
         .get("/admin/v1/site")
-        .context("the other site must answer, and have the same root credentials")?;
+        .context("the other site must be reachable, and have the root credentials of this one")?;
     let is_older = site.role == SiteRole::Retired || (1..own.term).contains(&site.term);
     let is_replaced =
         own.role == SiteRole::Primary && (request.force || site.role != SiteRole::Standby && is_older);
     if is_replaced || confirmation.dry_run {
-        let loss =
-            if is_replaced { " The data, users and settings of this site replace its own." } else { "" };
-        confirmation.ask("replace", || Ok(format!("This makes {} the standby.{loss}", request.url)))?;
+        let loss = if is_replaced { ", and overwrites its data, users and settings" } else { "" };
+        confirmation.ask("replace", || Ok(format!("This makes {} the standby{loss}.", request.url)))?;
         let folder = PathBuf::from(format!("holdall-site-{}", SystemClock.now().as_millis()));
         export::into_folder(&mut other, &folder)
             .context("the identities of the other site could not be saved, so nothing was changed")?;

@@ -128,7 +128,7 @@ pub(super) fn run(args: &UserArgs) -> anyhow::Result<()> {
         Command::HandOver { name, to, confirmation } => {
             confirmation.ask("hand over", || {
                 let heir = arn_of(&mut remote, &account, to)?;
-                Ok(format!("This gives the files of {name} to {heir}, and deletes the links that {name} made to them."))
+                Ok(format!("This gives any files of {name} to {heir}, and deletes the links that {name} made to them."))
             })?;
             let target = format!("/admin/v1/users/{}/handover?{account}&to={}", encoded(name), encoded(to));
             let homes: HandedOverHomes = remote.change("POST", &target, None::<&()>)?;

@@ -24,7 +24,7 @@ use holdall_store::store::METADATA;
 const REBUILDING: &str = "meta.rebuilding";
 
 /// Effects of a rebuild.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, serde::Serialize)]
 pub struct Plan {
     /// Volumes whose part files are read.
     pub volumes: Vec<PathBuf>,

@@ -133,8 +133,11 @@ struct Sides {
 ///
 /// # Errors
 /// One of the servers cannot be reached or refuses a request, or some versions cannot be copied.
-pub(super) fn run(args: &ImportArgs) -> anyhow::Result<()> {
-    let system = actix_rt::System::new();
+pub(super) fn run(mut args: ImportArgs) -> anyhow::Result<()> {
+    let sides = args.command.as_ref().map_or(&args.sides, |Command::Verify { sides, .. }| sides);
+    // Objects and identities must reach the same server.
+    args.remote.has_other_address = sides.endpoint.is_some();
+    let (args, system) = (&args, actix_rt::System::new());
     if let Some(Command::Verify { sides, objects_only }) = &args.command {
         let copier = system.block_on(sides.connect(&args.remote, 0, false))?;
         let objects = system.block_on(verify::run(&copier, sides));

@@ -97,7 +97,11 @@ impl Rights {
                 return;
             }
             Ok(None) => {
-                let reason = if is_minio(source) { "the source has none" } else { "only MinIO shows them" };
+                let reason = if is_minio(source) {
+                    "the source has none"
+                } else {
+                    "they can be imported only from MinIO"
+                };
                 return self.notes.push(format!("users, groups and policies are not copied: {reason}"));
             }
             Err(error) if error.has_status(403) => {

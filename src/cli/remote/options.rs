@@ -2,12 +2,14 @@
 
 use std::convert::Infallible;
 use std::path::PathBuf;
+use std::sync::Once;
 
 use clap::Args;
 
 use super::credentials;
 use crate::cli::address_file;
 use crate::cli::settings;
+use crate::cli::terminal::say_aside;
 use holdall_core::auth::sign::Credentials;
 use holdall_core::config;
 use holdall_core::config::Config;
@@ -53,6 +55,9 @@ pub(in crate::cli) struct RemoteArgs {
     /// Print the reply of the admin API as JSON
     #[arg(long, global = true)]
     pub(in crate::cli) json: bool,
+    /// `true` if another option of the command names the server.
+    #[arg(skip)]
+    pub(in crate::cli) has_other_address: bool,
 }
 
 impl RemoteArgs {
@@ -105,14 +110,26 @@ impl RemoteArgs {
 
     /// Returns the settings of the server, if a configuration file describes it.
     ///
-    /// `HOLDALL_CONFIG` may be meant for another server or user. So its file is ignored if the command has an address, or cannot
-    /// read it.
+    /// `HOLDALL_CONFIG` may be meant for another server or user. So its file is ignored if the command has an address, and with a
+    /// warning if the command cannot use it.
     fn server_settings(&self) -> anyhow::Result<Option<Config>> {
+        static WARNING: Once = Once::new();
         let sources = settings::without_listener(self.config.as_ref(), Vec::new());
-        let load = || config::load(&sources, &Machine::observe()).map(|loaded| loaded.config);
+        let load = || {
+            let loaded = config::load(&sources, &Machine::observe())?;
+            settings::apply_outgoing(&loaded)?;
+            anyhow::Ok(loaded.config)
+        };
+        let warn = |error: &anyhow::Error| {
+            WARNING.call_once(|| {
+                say_aside!("holdall: warning: using the default address, and not HOLDALL_CONFIG: {error:#}")
+            });
+        };
         match (&self.config, &sources.file) {
             (Some(_), _) => Ok(Some(load()?)),
-            (None, Some(_)) if self.given_address().is_none() => Ok(load().ok()),
+            (None, Some(_)) if self.given_address().is_none() && !self.has_other_address => {
+                Ok(load().inspect_err(warn).ok())
+            }
             (None, _) => Ok(None),
         }
     }

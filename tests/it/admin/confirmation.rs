@@ -39,6 +39,19 @@ fn a_terminal_asks_and_a_script_does_not() {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "damages a backup")]
+fn a_dry_run_names_the_damaged_backups() {
+    let process = Process::start(1, &[]);
+    let folder = process.volume(9);
+    let target = argument(&folder);
+    process.run_ok(&["backup", "create", target]);
+    let damaged = folder.join("backups/20200101T000000-000Z");
+    std::fs::write(&damaged, "junk").unwrap();
+    let ended = process.run(&["backup", "verify", target, "--remove-damaged", "--dry-run"]);
+    assert!(ended.err.contains("This deletes backups/20200101T000000-000Z") && damaged.exists(), "{ended:?}");
+}
+
+#[test]
 fn a_dry_run_names_the_loss_and_changes_nothing() {
     let process = Process::start(3, &[]);
     let (client, target, volume) = (process.s3(), process.volume(9), process.volume(2));
@@ -87,5 +100,9 @@ fn a_dry_run_names_the_loss_and_changes_nothing() {
         assert!(ended.err.ends_with("Dry run: nothing was changed.\n"), "{command:?}: {ended:?}");
     }
     assert_eq!(state(), before);
-    assert_eq!(process.run(&["user", "delete", "bob", "--dry-run"]).code, 1);
+    for missing in
+        [["user", "delete", "bob"], ["event-target", "remove", "other"], ["backup", "remove", volume]]
+    {
+        assert_eq!(process.run(&[&missing[..], &["--dry-run"]].concat()).code, 1, "{missing:?}");
+    }
 }

@@ -30,6 +30,14 @@ fn the_settings_of_a_server_lead_to_it() {
     assert_eq!(list(&["--config", wrong], &[]), 1);
     assert_eq!(list(&["--config", wrong, "--admin-address", &address], &[]), 0);
     assert_eq!(list(&["--config", missing, "--admin-address", &address], &[]), 2);
+    // An endpoint turns the file off. Otherwise objects and identities could reach different servers.
+    let mut import =
+        process.command_without_credentials(&["import", "/none", "--endpoint", "http://127.0.0.1:1"]);
+    let refused = output_of(import.env_remove("HOLDALL_ADMIN_ADDRESS").env("HOLDALL_CONFIG", right));
+    assert!(refused.err.contains("there are no credentials"), "{refused:?}");
+    let mut status = process.command_without_credentials(&["status"]);
+    let refused = output_of(status.env_remove("HOLDALL_ADMIN_ADDRESS").env("HOLDALL_CONFIG", missing));
+    assert!(refused.err.contains("warning: using the default address"), "{refused:?}");
     let variables = [
         ("HOLDALL_CONFIG", missing),
         ("HOLDALL_LISTEN_ADMIN_ADDRESS", &address),

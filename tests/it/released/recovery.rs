@@ -36,6 +36,18 @@ fn the_trash_of_803f7a82() {
 }
 
 #[test]
+fn a_dry_run_does_not_upgrade_the_volumes() {
+    let deployment = Deployment::unpack("803f7a82", "one");
+    let identity = || std::fs::read(deployment.volume(0).join("holdall-volume.json")).unwrap();
+    let before = identity();
+    let refused = run(&["deployment-key", "give-up", "--dry-run"], deployment.volumes());
+    assert!(refused.code == 1 && refused.err.contains("would upgrade them"), "{refused:?}");
+    let planned = run(&["metadata", "rebuild", "--dry-run", "--force", "--json"], deployment.volumes());
+    assert!(planned.code == 0 && planned.out.contains("\"volumes\""), "{planned:?}");
+    assert_eq!(identity(), before);
+}
+
+#[test]
 fn the_backups_of_format_10() {
     restore_small_backups("format-10");
 }

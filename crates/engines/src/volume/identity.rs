@@ -121,6 +121,12 @@ impl VolumeIdentity {
         }
     }
 
+    /// Returns whether `root` is a volume that [`Self::raise_format`] would change.
+    #[doc(hidden)]
+    pub fn has_earlier_format(disk: &dyn Disk, root: &Path) -> bool {
+        Self::read_with_format(disk, root).is_ok_and(|(_, format)| format < DATA_FORMAT)
+    }
+
     fn read_with_format(disk: &dyn Disk, root: &Path) -> Result<(Self, u16), Error> {
         let path = root.join(NAME);
         let bytes = read_file(disk, &path).map_err(|error| match error.kind() {

@@ -113,7 +113,7 @@ fn site_problem(site: &SiteStatus) -> Option<String> {
     let problem = match (site.state.role, site.lag) {
         (SiteRole::Retired, Some(_)) => "this site refuses writes while it hands over to its standby",
         (SiteRole::Retired, _) => {
-            "this site refuses writes, because its standby has taken over; run `holdall site add` there"
+            "this site refuses writes, because its standby has taken over; on the new primary, run `holdall site add`"
         }
         _ if site.lacks_archive => {
             "this site cannot read archived objects: give it the `archive.*` settings of the other site"
