@@ -220,7 +220,8 @@ def undeclared_types(site: Site) -> None:
     for name in ("b.avif", "c.mkv", "d.jpg.part"):
         ann.sync("PUT", name, 201, photo(FILM_DAY))
     ann.dav("MOVE", "d.jpg.part", 201, to="d.jpg")
-    equal({name: ann.sync.facts(name)["getcontenttype"] for name in search(ann)},
+    media_type = b'<propfind xmlns="DAV:"><prop><getcontenttype/></prop></propfind>'
+    equal({name: ann.sync.facts(name, media_type)["getcontenttype"] for name in search(ann)},
           {"a.JPG": "image/jpeg", "b.avif": "image/avif", "c.mkv": "video/x-matroska", "d.jpg": "image/jpeg"})
 
 
