@@ -137,7 +137,11 @@ fn of_server(server: &ServerState) -> Vec<Diagnosis> {
         Diagnosis::error("server", problem, "solve this problem, or read the log of the server")
     });
     let reasons = server.reasons.iter().map(|reason| {
-        Diagnosis::warning("server", reason.clone(), "look it up in docs/guides/troubleshooting.md, below DEGRADED")
+        Diagnosis::warning(
+            "server",
+            reason.clone(),
+            "look it up in docs/guides/troubleshooting.md, below DEGRADED",
+        )
     });
     not_ready.chain(reasons).collect()
 }

@@ -66,7 +66,11 @@ fn examine_start(config: &Config, layout: &DataLayout, paths: &[PathBuf]) -> Vec
     };
     let mut found = match planned {
         Err(error @ Error::Volumes(PlanError::NoQuorum { .. })) => {
-            vec![Diagnosis::error("volumes", error.to_string(), "bring the metadata back (docs/guides/recovery.md)")]
+            vec![Diagnosis::error(
+                "volumes",
+                error.to_string(),
+                "bring the metadata back (docs/guides/recovery.md)",
+            )]
         }
         Err(error) => vec![Diagnosis::error("volumes", error.to_string(), mount)],
         Ok(Plan::Open(open)) => {

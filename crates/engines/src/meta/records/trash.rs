@@ -107,13 +107,15 @@ pub struct RestoreTask {
     pub kept: u64,
     /// Restored versions that a lifecycle rule can delete again within a day.
     pub expiring: u64,
+    /// `false` if an earlier release has begun the restore. The trash entries of its own work then look like those of clients.
+    pub marks_entries: bool,
 }
 
 impl Record for RestoreTask {
     const FORMAT: u8 = 2;
 
     fn added_since(format: u8) -> usize {
-        2 * usize::from(format < 2)
+        3 * usize::from(format < 2)
     }
 }
 

@@ -29,6 +29,7 @@ use crate::store::Error;
 use crate::store::sharing::is_folder;
 use crate::store::trash::undo::PastVersion;
 use crate::store::trash::undo::RestoreAction;
+use crate::store::trash::undo::RestoreStart;
 
 /// Rows that are read at once.
 const PAGE: usize = 1000;
@@ -48,7 +49,7 @@ pub struct RestoreScope {
     pub prefix: String,
     pub to: Timestamp,
     /// Start of the restore, after which the changes of clients stay. A preview has none.
-    pub started: Option<Timestamp>,
+    pub(super) started: Option<RestoreStart>,
     pub(super) rules: ExpiryRules,
 }
 

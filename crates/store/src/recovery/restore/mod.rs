@@ -35,6 +35,7 @@ use crate::s3::versioning::Versioning;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
+use crate::store::trash::undo::RestoreStart;
 use crate::sys::failpoint::failpoint;
 
 /// Number of ended restores whose rows stay.
@@ -97,6 +98,7 @@ impl Restores<'_> {
             error: None,
             kept: 0,
             expiring: 0,
+            marks_entries: true,
         };
         let mut transaction = Transaction::new();
         let ended = self.list().await?.into_iter().rev().filter(|(_, task)| task.ended.is_some());
@@ -181,7 +183,7 @@ impl Restores<'_> {
             target,
             prefix: prefix.clone(),
             to: *to,
-            started: Some(task.started),
+            started: Some(RestoreStart { at: task.started, marks_entries: task.marks_entries }),
         };
         self.end_shares_since_start(&scope, task.started).await?;
         let page = self.page(&scope, task.after.as_deref(), true).await?;

@@ -40,6 +40,7 @@ use crate::store::trash::tests::moment;
 use crate::store::trash::tests::with_trash;
 use crate::store::trash::undo::PastVersion;
 use crate::store::trash::undo::RestoreAction;
+use crate::store::trash::undo::RestoreStart;
 
 const KEYS: [&str; 2] = ["a", "a/b"];
 
@@ -247,7 +248,12 @@ async fn a_null_version_is_not_put_back_over_one_that_was_written_after_the_plan
     let action = RestoreAction::PutBack(PastVersion { record: source.record.clone(), source });
     let started = moment(&fixture).await;
     fixture.put(&bucket, "key", b"later").await;
-    assert!(!trash.undo(&bucket, &name("key"), &action, Some(started)).await.unwrap());
+    assert!(
+        !trash
+            .undo(&bucket, &name("key"), &action, Some(RestoreStart { at: started, marks_entries: true }))
+            .await
+            .unwrap()
+    );
     assert_eq!(fixture.get(&bucket, "key").await.unwrap(), b"later");
 }
 

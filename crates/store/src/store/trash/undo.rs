@@ -57,6 +57,14 @@ pub(crate) enum RestoreAction {
     Delete,
 }
 
+/// The start of a running restore.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct RestoreStart {
+    pub(crate) at: Timestamp,
+    /// `true` if all later trash entries show whether a client has caused them. Otherwise only new writes count as changes.
+    pub(crate) marks_entries: bool,
+}
+
 /// The changes that clients have made to a key since a restore began.
 #[derive(Default)]
 pub(crate) struct ClientChanges {
@@ -173,16 +181,19 @@ impl Trash<'_> {
         self,
         (bucket, key): (BucketId, &str),
         latest: Option<&Object>,
-        started: Option<Timestamp>,
+        started: Option<RestoreStart>,
     ) -> Result<ClientChanges, Error> {
-        let Some(started) = started else { return Ok(ClientChanges::default()) };
+        let Some(RestoreStart { at: started, marks_entries }) = started else {
+            return Ok(ClientChanges::default());
+        };
         let is_later = |time: Timestamp| started < time && time <= self.store.clock.now();
         let is_of_rule = |version: &records::Object| {
             version.head.is_delete_marker && version.body.replication.as_ref().is_some_and(|it| it.is_local)
         };
         let has_written =
             latest.is_some_and(|it| is_later(it.record.head.modified) && !is_of_rule(&it.record));
-        let (mut versions, mut after) = (Vec::new(), Some(trash::entries_until(bucket, key, started)));
+        let (mut versions, mut after) =
+            (Vec::new(), marks_entries.then(|| trash::entries_until(bucket, key, started)));
         while after.is_some() {
             let mut entries = self.scan(trash::entries_of(bucket, key), after, PAGE).await?;
             after = entries.get(PAGE - 1).map(|last| last.name.entry());
@@ -201,7 +212,7 @@ impl Trash<'_> {
         bucket: &Bucket,
         key: &ObjectKey,
         action: &RestoreAction,
-        started: Option<Timestamp>,
+        started: Option<RestoreStart>,
     ) -> Result<bool, UpdateError<String>> {
         self.undo_as(&TaskSender::root(), (bucket, key), action, started).await
     }
@@ -211,7 +222,7 @@ impl Trash<'_> {
         sender: &TaskSender,
         (bucket, key): (&Bucket, &ObjectKey),
         action: &RestoreAction,
-        started: Option<Timestamp>,
+        started: Option<RestoreStart>,
     ) -> Result<bool, UpdateError<String>> {
         action.check_archived(bucket.record.id).map_err(UpdateError::Refused)?;
         if self.has_lost_archived_files(action).await? {
@@ -265,7 +276,7 @@ impl Trash<'_> {
         self,
         mut change: KeyChange<'_>,
         action: &RestoreAction,
-        started: Option<Timestamp>,
+        started: Option<RestoreStart>,
     ) -> Result<bool, UpdateError<String>> {
         let (key, latest) = (change.key, change.latest().await?);
         let changes = self.client_changes((key.bucket, key.key.as_str()), latest.as_ref(), started).await?;

@@ -124,7 +124,10 @@ fn every_alert_has_a_section_and_a_test() {
     let names: Vec<&str> = ALERTS.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).collect();
     assert!(names.len() > 10, "{names:?}");
     for name in &names {
-        assert!(ALERT_PAGE.contains(&format!("\n### {name}\n")), "docs/reference/alerts.md has no section {name}");
+        assert!(
+            ALERT_PAGE.contains(&format!("\n### {name}\n")),
+            "docs/reference/alerts.md has no section {name}"
+        );
         assert!(ALERT_TESTS.contains(&format!("alertname: {name}\n")), "{name} has no test");
         let link = format!("runbook: docs/reference/alerts.md#{}\n", name.to_lowercase());
         assert_eq!(ALERTS.matches(&link).count(), 1, "{link}");
