@@ -188,7 +188,7 @@ def no_events(_: object) -> None:
             time.sleep(0.1)
         equal(sorted(filter(None, keys)), ["data/imported", "data/last", "data/o", "data/parts"], "the events")
         move.run("--yes", "--delete")
-        true(b"Queue" not in ask(new, "GET", "/data", {"notification": ""})[1], "a notification that the source does not have")
+        true(b"Queue" in ask(new, "GET", "/data", {"notification": ""})[1], "a notification that was set here, and that no import has brought")
 
 
 def inside_minio(_: object) -> None:
