@@ -32,7 +32,7 @@ help:
 	@echo "make fleet        break servers, databases and part stores of a deployment with several servers (DRILL=machines ARGS=--short)"
 	@echo "make races        16 writers on three keys, and a search for an order that explains the results (RACES_SECONDS=600)"
 	@echo "make route-costs  peak memory and CPU time of every route, under a cap of 512 MiB (ARGS=\"--only zip\")"
-	@echo "make bench        rates and latencies, also of other servers if they are installed"
+	@echo "make bench        rates, latencies, and costs at the disks, also of other servers (ARGS=\"--only disks,age\")"
 	@echo "make profile      CPU time of the five main workloads (ARGS=\"--only get:4KiB\")"
 	@echo "make instructions instructions of frequent operations, compared with the recorded ones (ARGS=--record)"
 	@echo "make image        a container image (VARIANT=full adds the programs for previews, and the library of Ceph)"

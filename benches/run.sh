@@ -3,10 +3,14 @@
 #
 #   HOLDALL_BIN=target/release/holdall benches/run.sh [--quick] [--peers LIST] [--workloads LIST]
 #                                                     [--only TABLES] [--rounds N] [--duration SPAN] [--settle SPAN]
+#                                                     [--disks 'OPTIONS']
 #
 # --only measures some of the tables servers, uploads, volumes, syncing, reading, uncached, parity,
 # parity-uncached and shards. The page then has the other tables from the results in benches/results, each with its
 # date and machine.
+#
+# --only also knows disks and age, which need root and take hours. They run benches/disks.py, with the options of --disks, and
+# write their tables to benches/results/disks.md and age.md.
 #
 # `make bench` builds a release and runs this script. --quick only tests the script: its results have no
 # meaning. The other servers come from public registries and are installed in
@@ -27,7 +31,8 @@ workloads_uncached=get:64KiB:16:2000,get:1MiB:16:256,get:16MiB:4:16
 workloads_parity_reads=get:1MiB:16:256,get:16MiB:4:16
 workloads_parity=put:1MiB:16,put:16MiB:4,$workloads_parity_reads
 shards_options=()
-all_tables=servers,uploads,volumes,syncing,reading,uncached,parity,parity-uncached,shards
+disks_options=()
+all_tables=servers,uploads,volumes,syncing,reading,uncached,parity,parity-uncached,shards,disks,age
 only=$all_tables
 rounds=5
 duration=10s
@@ -44,6 +49,7 @@ while [ $# -gt 0 ]; do
             workloads_volumes=put:4KiB:16 workloads_reading=get:4KiB:16:500 workloads_syncing=put:4KiB:16
             workloads_uploads=put:1MiB:16 workloads_uncached=get:4KiB:16:500
             workloads_parity=put:1MiB:4 workloads_parity_reads=get:1MiB:4:16 shards_options=(--quick)
+            disks_options+=(--sizes 100KiB --bytes 16MiB --objects 300 --minutes 0.1 --live 16MiB --quiet 1 --peer-quiet 1)
             rounds=1 duration=1s slow_duration=1s
             output=$cache/quick/performance.md results=$cache/quick
             shift
@@ -54,6 +60,7 @@ while [ $# -gt 0 ]; do
         --rounds) rounds=$2 && shift 2 ;;
         --duration) duration=$2 && shift 2 ;;
         --settle) settle=$2 && shift 2 ;;
+        --disks) read -ra words <<<"$2" && disks_options+=("${words[@]}") && shift 2 ;;
         *) echo "unknown option: $1" >&2 && exit 2 ;;
     esac
 done
@@ -176,6 +183,21 @@ measure_disk() {
     rm "$data/random"
 }
 
+# measure_on_loop_devices FILE MEASUREMENTS. A failure sets the exit code, and does not discard the other results.
+failed=0
+measure_on_loop_devices() {
+    local servers=holdall programs=() code=0
+    if selected minio && install_minio; then servers+=,minio programs+=(--minio "$minio"); fi
+    if selected seaweedfs && install_seaweedfs; then servers+=,seaweedfs programs+=(--seaweedfs "$seaweedfs"); fi
+    "$repository/benches/disks.py" "$holdall" --servers "$servers" "${programs[@]}" --only "$2" --directory "$scratch" \
+        --json "$scratch/$1.json" "${disks_options[@]}" >"$scratch/$1.md" || code=$?
+    case $code in
+        0) cp "$scratch/$1.json" "$scratch/$1.md" "$results" && echo "written: $results/$1.md" ;;
+        77) ;;
+        *) cat "$scratch/$1.md" >&2 && failed=1 ;;
+    esac
+}
+
 # shellcheck source=/dev/null
 for script in "$repository"/benches/slow_disk.sh "$repository"/benches/peers/*.sh; do . "$script"; done
 
@@ -254,9 +276,13 @@ if wanted shards; then
     stop_servers
 fi
 
+if wanted disks; then measure_on_loop_devices disks space,rebuild,deletion; fi
+if wanted age; then measure_on_loop_devices age age; fi
+
 python3 "$repository/benches/page.py" "$results" >"$scratch/page.md"
 cp "$scratch/page.md" "$output"
 if [ "$output" = "$repository/benches/performance.md" ]; then
     "$repository/benches/chart.py" "$results" >"$repository/docs/images/performance.svg"
 fi
 echo "written: $output"
+[ "$failed" = 0 ]
