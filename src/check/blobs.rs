@@ -33,13 +33,14 @@ use holdall_engines::meta::records::Record;
 use holdall_engines::meta::records::RepairTask;
 use holdall_engines::volume::Error;
 use holdall_engines::volume::PartName;
+use holdall_engines::volume::PartTail;
 use holdall_engines::volume::Volume;
 
 /// Bytes read at once when all blocks are verified.
 const READ_BYTES: u64 = 1 << 20;
 
 /// Data from the footer and the owner section of a valid copy.
-struct CopySummary {
+pub(super) struct CopySummary {
     /// Length of the whole blob before compression.
     length: u64,
     /// Length of the payload in this file.
@@ -60,8 +61,8 @@ pub(super) struct BlobCheck<'a, 'b> {
 }
 
 /// Rows of the reclaim and repair queues for the blobs of one directory.
-struct Queued {
-    reclaim: BTreeSet<BlobId>,
+pub(super) struct Queued {
+    pub(super) reclaim: BTreeSet<BlobId>,
     repair: BTreeMap<BlobId, RepairTask>,
 }
 
@@ -113,7 +114,7 @@ impl BlobCheck<'_, '_> {
 
     /// Checks all blobs of one directory: those that rows reference, and those that have part files.
     fn check_directory(&mut self, first: u8, copies: &[Copy<CopySummary>]) -> Result<(), meta::Error> {
-        let mut queued = self.queued(first)?;
+        let (mut queued, mut packs) = (self.queued(first)?, self.pack_rows(first)?);
         let unknown_rows = RefCell::new(self.rows.findings.new_empty());
         let rows = self.rows.meta.rows(&keys::of_blobs(&keys::all(ColumnFamily::BlobRef), &[first]))?;
         let mut blobs = MergedBlobs::new(references(rows, &unknown_rows), copies);
@@ -125,11 +126,15 @@ impl BlobCheck<'_, '_> {
                 references.add(&owner, written_for);
             }
             match references.count {
+                _ if self.check_with_packs(blob, &references, copies, &mut packs, &mut queued)? => {}
                 0 => self.check_unreferenced(blob, copies, &mut queued),
                 _ => self.check_referenced(blob, &references, copies, &mut queued),
             }
         }
         drop(blobs);
+        for blob in packs.remaining() {
+            self.check_with_packs(blob, &ReferenceSummary::default(), &[], &mut packs, &mut queued)?;
+        }
         self.rows.findings.merge(unknown_rows.into_inner());
         for blob in queued.repair.into_keys() {
             self.rows.findings.add(FindingKind::RepairStale, || format!("{blob}: no row references it"));
@@ -165,18 +170,45 @@ impl BlobCheck<'_, '_> {
         copies: &[Copy<CopySummary>],
         queued: &mut Queued,
     ) {
+        let strength = self.check_files(blob, copies, queued, &|rows| rows.owner_name(blob));
+        self.count_blob(strength);
+        let mut valid = copies.iter().filter_map(|copy| Some((copy.summary.as_ref().ok()?, copy)));
+        let has_owner = valid.clone().any(|(copy, _)| copy.written_for.is_some());
+        let Some((first, file)) = valid.next().filter(|_| strength > 0) else {
+            let owner = self.rows.owner_name(blob);
+            self.rows.findings.add(FindingKind::BlobLost, || format!("{blob} of {owner}"));
+            return;
+        };
+        self.rows.contents.subtract(blob, (first.length, first.md5), references.count);
+        if !has_owner {
+            self.rows.findings.add(FindingKind::OwnerUnreadable, || files::path_of(self.volumes, file));
+        }
+        self.rows.counts.named_by_copies_alone += u64::from(has_owner && !references.include_first_owner);
+    }
+
+    /// Counts a referenced blob whose files protect it like this number of copies.
+    pub(super) fn count_blob(&mut self, strength: usize) {
+        self.rows.counts.blobs += 1;
+        *self.rows.counts.blobs_by_copies.entry(strength).or_default() += 1;
+    }
+
+    /// Checks that the files of a blob are valid, equal and complete. Returns the number of copies that would protect it as
+    /// well; 0 if it is lost, which the caller must report.
+    pub(super) fn check_files(
+        &mut self,
+        blob: BlobId,
+        copies: &[Copy<CopySummary>],
+        queued: &mut Queued,
+        owner: &dyn Fn(&RowCheck<'_>) -> String,
+    ) -> usize {
         let valid: Vec<_> =
             copies.iter().filter_map(|copy| Some((copy.summary.as_ref().ok()?, copy))).collect();
         let files = files::valid_files(self.volumes, copies);
         let code = files.strongest_code();
-        self.rows.counts.blobs += 1;
-        *self.rows.counts.blobs_by_copies.entry(files.strength(code)).or_default() += 1;
         let repair = queued.repair.remove(&blob);
         let damaged = self.record_damaged(copies);
         let Some(((first, file), others)) = valid.split_first().filter(|_| files.strength(code) > 0) else {
-            let owner = self.rows.owner_name(blob);
-            self.rows.findings.add(FindingKind::BlobLost, || format!("{blob} of {owner}"));
-            return;
+            return 0;
         };
         let path = |copy| files::path_of(self.volumes, copy);
         for (other, other_file) in others {
@@ -185,17 +217,11 @@ impl BlobCheck<'_, '_> {
                 self.rows.findings.add(FindingKind::CopiesDiffer, || paths);
             }
         }
-        self.rows.contents.subtract(blob, (first.length, first.md5), references.count);
-        let has_owner = valid.iter().any(|(copy, _)| copy.written_for.is_some());
-        if !has_owner {
-            self.rows.findings.add(FindingKind::OwnerUnreadable, || path(*file));
-        }
-        self.rows.counts.named_by_copies_alone += u64::from(has_owner && !references.include_first_owner);
         let (existing, required) = (files.holders(code).len(), code.map_or(self.copies, ErasureCode::width));
         let copies = format!("{existing} of {required} {}", if code.is_some() { "shards" } else { "copies" });
         if existing < required {
             let kind = if repair.is_some() { FindingKind::BlobShort } else { FindingKind::BlobShortUnknown };
-            let owner = self.rows.owner_name(blob);
+            let owner = owner(self.rows);
             self.rows.findings.add(kind, || format!("{blob} of {owner}: {copies}"));
         } else if repair.is_some() && damaged == 0 {
             self.rows.findings.add(FindingKind::RepairStale, || format!("{blob}: {copies}"));
@@ -204,10 +230,16 @@ impl BlobCheck<'_, '_> {
                 format!("{blob}: {} files instead of {required}", valid.len())
             });
         }
+        files.strength(code)
     }
 
     /// Checks a blob that no row references.
-    fn check_unreferenced(&mut self, blob: BlobId, copies: &[Copy<CopySummary>], queued: &mut Queued) {
+    pub(super) fn check_unreferenced(
+        &mut self,
+        blob: BlobId,
+        copies: &[Copy<CopySummary>],
+        queued: &mut Queued,
+    ) {
         if queued.reclaim.contains(&blob) {
             self.rows.counts.awaiting_reclaim += 1;
             // Reclaiming the blob also deletes its repair row.
@@ -296,14 +328,14 @@ impl<'a, R: Iterator<Item = Result<(BlobId, O), E>>, O, E, T> MergedBlobs<'a, R,
 
 /// Summary of the references to one blob.
 #[derive(Default)]
-struct ReferenceSummary {
-    count: u64,
+pub(super) struct ReferenceSummary {
+    pub(super) count: u64,
     /// True if one of them is the row that the blob was written for.
-    include_first_owner: bool,
+    pub(super) include_first_owner: bool,
 }
 
 impl ReferenceSummary {
-    fn add(&mut self, owner: &RowKey, written_for: Option<&(BucketId, String, Option<UploadId>)>) {
+    pub(super) fn add(&mut self, owner: &RowKey, written_for: Option<&(BucketId, String, Option<UploadId>)>) {
         self.count += 1;
         let Some((bucket, key, upload)) = written_for else { return };
         self.include_first_owner |= match owner.parse() {
@@ -320,7 +352,6 @@ impl ReferenceSummary {
 fn inspect(volume: &Volume, name: PartName, deep: bool, read: &dyn Fn(u64)) -> Result<CopySummary, Error> {
     let part = volume.open_file(name)?;
     let tail = part.blob_tail()?;
-    let owner = BlobOwner::decode(tail.blob_owner());
     let footer = part.footer();
     if deep {
         let mut chunk = Vec::new();
@@ -333,14 +364,19 @@ fn inspect(volume: &Volume, name: PartName, deep: bool, read: &dyn Fn(u64)) -> R
             at = end;
         }
     }
-    let written_for = owner.map(|owner| (owner.bucket, owner.key, owner.part.map(|(upload, _)| upload)));
     Ok(CopySummary {
         length: tail.content_length(),
         stored: footer.length,
         md5: footer.md5,
         created: footer.created,
-        written_for,
+        written_for: written_for(&tail),
     })
+}
+
+/// Returns bucket and key of the object that a blob was written for, and the upload if it was a part of one.
+pub(super) fn written_for(tail: &PartTail) -> Option<(BucketId, String, Option<UploadId>)> {
+    BlobOwner::decode(tail.blob_owner())
+        .map(|owner| (owner.bucket, owner.key, owner.part.map(|(upload, _)| upload)))
 }
 
 fn format_age(seconds: u64) -> String {

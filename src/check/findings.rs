@@ -98,7 +98,7 @@ kinds! {
     CopiesDiffer Degraded "valid copies of a blob with different content",
         "nothing: compare them with the ETag of the object, and delete the wrong one";
     Orphan Leak "a part file that no row references",
-        "the sweep deletes it when it is a day old";
+        "the sweep deletes it when it is a day old, unless it is a pack with the only copy of a referenced blob";
     ReferenceStray Leak "a reference whose row does not use the blob",
         "nothing: the disk space of the blob is never freed; please report this defect";
     InlineStray Leak "inline bodies that no row references",

@@ -21,6 +21,8 @@ pub(crate) mod engines;
 mod files;
 mod findings;
 mod open;
+mod pack_reader;
+mod packs;
 pub mod rebuild;
 mod references;
 mod replicas;

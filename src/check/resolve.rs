@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use super::findings::FindingKind;
+use super::pack_reader::OfflinePack;
 use super::references;
 use super::references::ReferencedBytes;
 use super::references::RowReferences;
@@ -12,10 +13,13 @@ use super::rows::RowCheck;
 use super::tally::DifferingCells;
 use holdall_engines::meta::ColumnFamily;
 use holdall_engines::meta::Error;
+use holdall_engines::meta::OfflineDatabase;
 use holdall_engines::meta::ParsedKey;
 use holdall_engines::meta::RowKey;
 use holdall_engines::meta::keys;
+use holdall_engines::meta::records::PackedBlob;
 use holdall_engines::volume::Volume;
+use holdall_store::store::entry_of;
 
 /// Cells in which the tallies differ.
 struct Differences {
@@ -68,7 +72,7 @@ fn check_row(
             rows.findings.add(FindingKind::ReferenceMissing, || format!("{id} of {name}"));
         }
         if differences.contents.contains(id)
-            && let Some(difference) = content_difference(volumes, bytes)
+            && let Some(difference) = content_difference(rows.meta, volumes, bytes)
         {
             rows.findings.add(FindingKind::BlobOther, || format!("{id} of {name}: {difference}"));
         }
@@ -95,12 +99,21 @@ fn has_content(bytes: &ReferencedBytes, body: &[u8]) -> bool {
 
 /// Returns how the first valid copy of a blob differs from its row. Returns `None` if they agree, or if no
 /// copy is valid, which is already reported.
-fn content_difference(volumes: &[Arc<Volume>], bytes: &ReferencedBytes) -> Option<String> {
+fn content_difference(
+    meta: &OfflineDatabase,
+    volumes: &[Arc<Volume>],
+    bytes: &ReferencedBytes,
+) -> Option<String> {
     let open = |volume: &Arc<Volume>| {
         let of_shard = || volume.open_file(*volume.files_of(bytes.id).ok()?.first()?).ok();
         volume.open_part(bytes.id).ok().or_else(of_shard)?.blob_tail().ok()
     };
-    let tail = volumes.iter().find_map(open)?;
+    let tail = match meta.get::<PackedBlob>(&keys::packs::packed(bytes.id)).ok()? {
+        Some(place) => {
+            OfflinePack::find(volumes, place.record.pack)?.tail_of(&entry_of(bytes.id, &place.record))?
+        }
+        None => volumes.iter().find_map(open)?,
+    };
     let (footer, length) = (tail.footer(), tail.content_length());
     if length != bytes.size {
         return Some(format!("it has {length} bytes instead of {}", bytes.size));

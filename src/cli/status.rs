@@ -163,6 +163,14 @@ fn protection_facts(report: &ProtectionReport) -> Vec<(&'static str, String)> {
         }),
     );
     facts.extend((!groups.is_empty()).then(|| ("stored as", groups.join("; "))));
+    let (queued, garbage) = (report.pack_queued, report.pack_garbage_bytes);
+    facts.extend((queued + garbage > 0).then(|| {
+        let waiting = count(queued, "small blob waits", "small blobs wait");
+        (
+            "packs",
+            format!("{waiting} for a pack; {} of deleted content is not yet reclaimed", human::size(garbage)),
+        )
+    }));
     facts
 }
 

@@ -8,6 +8,9 @@ use holdall_front::api::admin::import::VolumeSpace;
 /// Objects up to this size are a part of the metadata, with the default settings.
 const INLINE_BYTES_MAX: u64 = 64 << 10;
 
+/// The same with shards. Larger objects are estimated as copies, which they are until they are packed.
+const INLINE_BYTES_MAX_WITH_SHARDS: u64 = 4 << 10;
+
 /// Size of the metadata of a version, with room for a long key and some headers.
 const ROW_BYTES: u64 = 1 << 10;
 
@@ -32,6 +35,8 @@ const OLD_SERVER_DIVISOR: u64 = 20;
 pub(crate) struct SpaceNeed {
     /// Bytes in each replica of the metadata.
     metadata: u64,
+    /// The part of `metadata` that is in files instead if the server writes shards.
+    packable: u64,
     /// Number and bytes of the larger versions. The index is one less than the most data shards that their size allows.
     files: [(u64, u64); DATA_SHARDS_MAX],
 }
@@ -92,6 +97,7 @@ impl SpaceNeed {
     pub(crate) fn add(&mut self, size: u64) {
         if size <= INLINE_BYTES_MAX {
             self.metadata += ROW_BYTES + size;
+            self.packable += if size > INLINE_BYTES_MAX_WITH_SHARDS { size } else { 0 };
         } else {
             self.metadata += ROW_BYTES;
             let index = (size / SHARD_BYTES_MIN).clamp(1, DATA_SHARDS_MAX as u64) as usize - 1;
@@ -121,11 +127,15 @@ impl SpaceNeed {
 
     /// Compares the need with the volumes. `is_shared` says whether the old server uses the disk of a volume.
     pub(crate) fn estimate(
-        self,
+        mut self,
         volumes: &[VolumeSpace],
         form: StoredForm,
         is_shared: impl Fn(&VolumeSpace) -> bool,
     ) -> SpaceEstimate {
+        if form.data_shards > 1 {
+            self.metadata -= self.packable;
+            self.files[0].1 += self.packable;
+        }
         let disks = disks(volumes, is_shared);
         let (files, on_one_volume) = self.file_bytes(form, disks.iter().map(|disk| disk.volumes).sum());
         let metadata = |disk: &DiskRoom<'_>| self.metadata.saturating_mul(disk.metadata_replicas);

@@ -76,6 +76,17 @@ fn shards_cost_by_the_size_of_each_object() {
 }
 
 #[test]
+fn with_shards_small_objects_need_no_room_in_the_metadata() {
+    let mut disks = volumes(&[(0, 2), (1, 2), (2, 2), (3, 99), (4, 99), (5, 99), (6, 99)]);
+    disks[..3].iter_mut().for_each(|disk| disk.is_outside_pool = true);
+    let mut need = SpaceNeed::default();
+    (0..100_000).for_each(|_| need.add(64 << 10));
+    let shortage =
+        |data_shards| need.estimate(&disks, StoredForm { data_shards, parity: 2 }, |_| false).shortage;
+    assert_eq!([shortage(1), shortage(2)], [Some(Shortage::Volumes), None]);
+}
+
+#[test]
 fn shards_fit_where_copies_do_not_but_only_on_the_volumes_of_their_pool() {
     let mut six = volumes(&[(0, 400), (1, 400), (2, 400), (3, 400), (4, 400), (5, 400)]);
     let mut need = SpaceNeed::default();

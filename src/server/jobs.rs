@@ -39,6 +39,7 @@ use holdall_jobs::jobs::archive_scrub::ArchiveScrubJob;
 use holdall_jobs::jobs::backup::BackupJob;
 use holdall_jobs::jobs::files::FileTaskJob;
 use holdall_jobs::jobs::mail::MailJob;
+use holdall_jobs::jobs::pack::PackJob;
 use holdall_jobs::jobs::previews::PreviewJob;
 use holdall_jobs::jobs::rescue::RescueJob;
 use holdall_jobs::jobs::restore::RestoreJob;
@@ -114,6 +115,7 @@ pub(super) fn start(
                 Box::new(RebalanceJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
                 Box::new(ScrubJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock), scrub_interval)),
                 Box::new(RecodeJob::new(Arc::clone(&store_for_jobs))),
+                Box::new(PackJob::new(Arc::clone(&store_for_jobs))),
                 Box::new(MigrationJob::new(Arc::clone(&store_for_jobs))),
                 on_primary(Box::new(ArchiveJob::new(Arc::clone(&store_for_jobs), clock))),
             ]),

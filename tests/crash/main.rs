@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 //! Kills a process at each failpoint of a write, and checks the remaining data.
 //!
-//! `cargo test --features failpoints --test crash [-- FAILPOINT]`. The test starts itself as a child process.
+//! `cargo test --features failpoints --test crash [-- FAILPOINT | packs]`. The test starts itself as a child process.
 //! The child runs random operations in several tasks, reports which operations have begun and which were
 //! acknowledged, and dies at a failpoint. Then the test opens the same directory and checks that
 //! - all acknowledged changes exist, and no deleted object has returned;
@@ -101,6 +101,22 @@ fn is_recoding(failpoint: &str) -> bool {
     RECODING.iter().any(|recoding| failpoint.starts_with(recoding))
 }
 
+/// Failpoints that are tried with small bodies and a parity, and the maximum number of operations before the crash.
+const PACKING: [(&str, u64); 9] = [
+    ("store::pack::batch_written", 40),
+    ("store::pack::before_verify", 40),
+    ("store::pack::before_commit", 40),
+    ("store::pack::before_retire", 40),
+    ("volume::part::before_sync", 60),
+    ("store::commit::before_submit", 80),
+    ("meta::commit::after_write", 80),
+    ("store::reclaim::before_unlink", 40),
+    ("store::reclaim::after_unlink", 40),
+];
+
+/// Number of volumes in the scenarios with packs.
+const PACKED_VOLUMES: u8 = 5;
+
 /// Number of volumes with a parity.
 const CODED_VOLUMES: u8 = 4;
 
@@ -116,6 +132,10 @@ impl Deployment {
         self.volumes == CODED_VOLUMES
     }
 
+    const fn is_packed(self) -> bool {
+        self.volumes == PACKED_VOLUMES
+    }
+
     fn storage(self) -> Storage {
         match self.parity {
             0 => Storage::copies(self.volumes.min(3).into()),
@@ -129,7 +149,7 @@ impl Deployment {
     }
 }
 
-/// Number of crashes at each failpoint, in the same directory.
+/// Number of crashes at each failpoint, in the same directory, unless `HOLDALL_CRASHES` has another one.
 const CRASHES: u64 = 3;
 
 /// Maximum time to open the store. It detects hanging, but not a slow machine.
@@ -180,6 +200,16 @@ fn main() {
         scenario(&format!("{failpoint}=kill"), 0, Deployment { volumes: CODED_VOLUMES, parity: 0 });
         scenarios += 1;
     }
+    for (failpoint, passes_max) in
+        PACKING.iter().filter(|(failpoint, _)| failpoint.contains(&filter) || filter == "packs")
+    {
+        scenario(
+            &format!("{failpoint}=kill"),
+            *passes_max,
+            Deployment { volumes: PACKED_VOLUMES, parity: 2 },
+        );
+        scenarios += 1;
+    }
     // The output has the format of the standard test harness.
     println!("test result: ok. {scenarios} passed; 0 failed");
 }
@@ -203,7 +233,7 @@ fn scenario(failpoint: &str, passes_max: u64, mut deployment: Deployment) {
         runtime.block_on(rig.put("kept", &Value::LONG.bytes())).unwrap();
         known.insert("kept".to_owned(), vec![Some(Value::LONG)]);
     }
-    for crash in 0..CRASHES {
+    for crash in 0..std::env::var("HOLDALL_CRASHES").map_or(CRASHES, |count| count.parse().unwrap()) {
         if is_recoding(failpoint) {
             deployment.parity = [2, 1, 0][crash as usize % 3];
         }
@@ -316,6 +346,11 @@ async fn examine(
             rig.check_books(copies)
                 .await
                 .unwrap_or_else(|error| panic!("{}: {error}", context("the final check")));
+            if deployment.is_packed() {
+                for blob in rig.named().await.unwrap() {
+                    rig.inspect(blob).unwrap().complete_scheme(replicas).unwrap();
+                }
+            }
             if deployment.is_coded() {
                 check_coding(&rig, deployment, failpoint)
                     .await

@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 
 use holdall::sys::failpoint;
 use holdall::sys::failpoint::Action;
+use holdall_store::store::PackEffort;
 
 use crate::Deployment;
 use crate::is_recoding;
@@ -21,6 +22,9 @@ const KEYS: u64 = 4;
 const LENGTHS: [usize; 5] = [0, 300, 4096, 50_000, 700_000];
 /// With these lengths every blob has shards, so that no copy reaches a failpoint first.
 const CODED_LENGTHS: [usize; 5] = [0, 300, 4096, SHARDS_FROM, 600_000];
+
+/// With these lengths, concurrent bodies share a batch.
+const PACKED_LENGTHS: [usize; 5] = [300, 4097, 9000, 50_000, 200_000];
 
 /// Number of operations of each task, if nothing kills the process earlier.
 const STEPS: u64 = 60;
@@ -73,8 +77,12 @@ pub fn run(directory: &Path, failpoint: &str, passes: u64, seed: u64, deployment
     let action = if action == "kill" { Action::Kill } else { Action::Error };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let rig = runtime.block_on(deployment.open(directory));
-    let (volumes, lengths) =
-        (deployment.volumes, if deployment.is_coded() { CODED_LENGTHS } else { LENGTHS });
+    let lengths = match (deployment.is_coded(), deployment.is_packed()) {
+        (true, _) => CODED_LENGTHS,
+        (_, true) => PACKED_LENGTHS,
+        _ => LENGTHS,
+    };
+    let volumes = deployment.volumes;
     PASSES.store(passes, Ordering::Relaxed);
     let count_operation = || {
         if PASSES
@@ -119,6 +127,9 @@ pub fn run(directory: &Path, failpoint: &str, passes: u64, seed: u64, deployment
 /// Does what leads a background job to the failpoint.
 async fn provoke(rig: &Rig, failpoint: &str, random: &mut Random) -> Outcome<()> {
     match failpoint {
+        _ if rig.volumes.len() == usize::from(crate::PACKED_VOLUMES) => {
+            rig.pack(PackEffort::Everything).await.map(drop)
+        }
         "store::repair::before_location" => rig.exchange_shards(random).await,
         _ if is_recoding(failpoint) => rig.recode().await.map(drop),
         _ => rig.damage(random).await,

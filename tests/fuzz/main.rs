@@ -63,6 +63,11 @@ fn minio_disk() {
 }
 
 #[test]
+fn pack_index() {
+    fuzz("pack_index", targets::pack_index::run);
+}
+
+#[test]
 fn part_file() {
     fuzz("part_file", targets::part_file::run);
 }

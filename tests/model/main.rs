@@ -6,7 +6,7 @@
 //! requests). The seed determines the complete run. If a run fails, its trace is shortened to the necessary
 //! steps, and printed with the seed.
 //!
-//! One test keeps copies. The second has shards or compression, longer bodies, recodings and changes of the parity.
+//! One test keeps copies. The second has shards or compression, longer bodies, packs, recodings and changes of the parity.
 //! The third has a trash, and restores buckets to earlier moments.
 //!
 //! `cargo test --test model` does a few runs. The long form is `make model`, or
@@ -185,6 +185,7 @@ fn the_results_are_the_same_with_shards_and_compression() {
         "blobs verified as compressed shards",
         "blobs verified as compressed copies",
         "blobs recoded",
+        "packs written",
         "shards damaged",
         "volumes broken",
         "volumes hung",

@@ -43,7 +43,7 @@ pub fn steps(seed: u64, count: usize, shape: Shape) -> Vec<Step> {
     steps
 }
 
-/// Adapts a step to shards and compression: they need longer bodies, and they add recodings.
+/// Adapts a step to shards and compression: they need longer bodies, and they add recodings and packs.
 fn adapt(step: &mut Step, random: &mut Random, storage: Storage, faults: bool) {
     match step {
         Step::Request(Request::List(..)) => match random.below(32) {
@@ -56,6 +56,11 @@ fn adapt(step: &mut Step, random: &mut Random, storage: Storage, faults: bool) {
             // A run is shorter, and each blob can lose more files.
             4..8 if faults => *step = Step::Rot(random.next()),
             8 if faults => *step = Step::Lose(random.below(16) as usize),
+            9..12 if storage.parity > 0 => *step = Step::Pack,
+            12..16 if storage.parity > 0 => {
+                let put = |key: usize| Request::Put((0, key), (key as u64, LARGE[key]), Condition::Always);
+                *step = Step::Together((0..4).map(put).collect());
+            }
             _ => {}
         },
         Step::Request(request) => lengthen(request, random),

@@ -12,6 +12,9 @@ use holdall::meta::records::PartBody;
 use holdall::store;
 use holdall::store::Object;
 use holdall::store::Unthrottled;
+use holdall_engines::meta::keys::packs;
+use holdall_engines::meta::records::PackedBlob;
+use holdall_store::store::PackEffort;
 
 use super::Outcome;
 use super::Random;
@@ -21,12 +24,33 @@ use super::part_files::PartFile;
 use super::text;
 
 impl Rig {
-    /// Runs all background work: deletes finished uploads and orphans of any age, reclaims and repairs blobs.
+    /// Runs all background work: deletes finished uploads and orphans of any age, reclaims, repairs and packs blobs.
     pub async fn tidy_up(&self) -> Outcome<()> {
         self.forget_ended().await?;
         self.reclaim().await?;
         self.repair().await?;
+        self.pack(PackEffort::Full).await?;
+        self.reclaim().await?;
         self.sweep().await
+    }
+
+    /// Runs one pass of the job `pack`. Returns the number of new packs.
+    pub async fn pack(&self, effort: PackEffort) -> Outcome<u64> {
+        let Some(mut pass) = self.store.maintenance().begin_packing(effort, Default::default()) else {
+            return Ok(0);
+        };
+        while pass.step(self.store.maintenance(), &Unthrottled).await.map_err(text)? {}
+        pass.report.error.map_or(Ok(pass.report.written), |error| Err(text(error)))
+    }
+
+    /// Returns the blobs whose files contain these: their packs, or themselves.
+    pub fn containers(&self, blobs: impl IntoIterator<Item = BlobId>) -> Outcome<BTreeSet<BlobId>> {
+        let container = |blob| {
+            let row =
+                self.meta.get::<PackedBlob>(&packs::packed(blob), meta::ReadLevel::Any).map_err(text)?;
+            Ok(row.into_option().map_or(blob, |row| row.record.pack))
+        };
+        blobs.into_iter().map(container).collect()
     }
 
     /// Processes all reclaim rows, and returns the first error.
@@ -241,7 +265,7 @@ impl Rig {
         Ok(())
     }
 
-    /// Returns all blobs that objects and open uploads of the bucket refer to.
+    /// Returns the blobs whose files contain the objects and open uploads of the bucket.
     pub async fn named(&self) -> Outcome<BTreeSet<BlobId>> {
         let mut named = BTreeSet::new();
         for key in self.all().await?.keys() {
@@ -253,7 +277,7 @@ impl Rig {
             let (parts, _) = self.store.uploads().parts(&id, 0, 10_000).await.map_err(text)?;
             named.extend(parts.iter().filter_map(|part| blob(part.body)));
         }
-        Ok(named)
+        self.containers(named)
     }
 
     /// Returns the blobs of an object.

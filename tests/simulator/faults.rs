@@ -1,6 +1,7 @@
 //! The steps that harm servers and disks, and the end of all faults.
 
 use std::os::unix::fs::FileExt as _;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use serde_json::Value;
@@ -101,6 +102,11 @@ impl World<'_> {
         if files.is_empty() {
             return Ok(false);
         }
+        self.lose_files(&files)
+    }
+
+    /// Destroys files on the primary, and waits until their content has come back.
+    pub fn lose_files(&mut self, files: &[&PathBuf]) -> Played {
         // A job can delete the files at any time.
         files.iter().for_each(|file| drop(std::fs::File::options().write(true).truncate(true).open(file)));
         self.run_job(0, "scrub")?;
@@ -130,6 +136,12 @@ impl World<'_> {
             return Ok(false);
         }
         self.command(0, "POST", &format!("jobs/{job}/start"), &Value::Null).map(|_| true)
+    }
+
+    pub fn start_packing(&self) -> Played {
+        (0..self.sites.len())
+            .try_for_each(|site| self.command(site, "POST", "jobs/pack/start", &Value::Null).map(drop))?;
+        Ok(true)
     }
 
     /// Resumes those paused jobs of all sites that are wanted.

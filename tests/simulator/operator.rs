@@ -125,6 +125,15 @@ impl World<'_> {
     }
 
     pub fn back_up(&mut self) -> Played {
+        let (plan, location) = self.add_backup_plan()?;
+        // With `force`, the archive releases its content, so that it is empty at the end of the run.
+        self.command(0, "DELETE", &format!("backups/{plan}?force=true"), &Value::Null)?;
+        self.model.backup = Some((location, self.model.buckets.clone()));
+        Ok(true)
+    }
+
+    /// Adds a backup plan and waits for its first backup. Returns its id and its location.
+    pub fn add_backup_plan(&mut self) -> Result<(String, String), String> {
         let name = self.new_name("backup");
         let location = self.backups.path().join(name).display().to_string();
         self.mend(Link::Archive);
@@ -137,11 +146,7 @@ impl World<'_> {
         let is_done = |listed: &Value| listed["id"] == plan["id"] && !listed["last"].is_null();
         let has_ended = |list: &Value| list["plans"].as_array().unwrap().iter().any(is_done);
         self.time.until(|| require(self.sites[0].ask("backups")?, has_ended))?;
-        // With `force`, the archive releases its content, so that it is empty at the end of the run.
-        let path = format!("backups/{}?force=true", plan["id"].as_str().unwrap());
-        self.command(0, "DELETE", &path, &Value::Null)?;
-        self.model.backup = Some((location, self.model.buckets.clone()));
-        Ok(true)
+        Ok((plan["id"].as_str().unwrap().to_owned(), location))
     }
 
     /// Restores a deleted bucket from the last backup.

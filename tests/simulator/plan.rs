@@ -23,6 +23,9 @@ use crate::step::Write;
 /// Lengths of bodies: inline, and in a part file.
 const LENGTHS: [usize; 3] = [10, 3000, 70_000];
 
+/// Number of steps between two passes of the job `pack`. By itself, it waits for more content than a run has.
+const PACK_EVERY: usize = 6;
+
 const JOBS: [&str; 9] =
     ["archive", "events", "lifecycle", "reclaim", "repair", "replication", "site", "sweep", "trash"];
 
@@ -37,7 +40,7 @@ macro_rules! features {
 
 features! {
     Archive Backups Chores CutLinks DiskFaults Drive Encryption Events Identities Jobs Kills Lifecycle Links Migration PostgreSql
-    Races Replication Settings Standby Teams Trash Versioning
+    Races Replication Settings Standby Teams Trash Versioning Packs
 }
 
 pub struct Plan {
@@ -60,6 +63,7 @@ impl Plan {
             F::PostgreSql => seed.is_multiple_of(10),
             F::Migration => seed % 10 == 5,
             // These need volumes.
+            F::Packs => seed % 4 == 3 && !seed.is_multiple_of(5),
             F::Archive | F::DiskFaults if seed.is_multiple_of(5) => false,
             F::Archive | F::DiskFaults => generator.below(3) == 0,
             _ => generator.below(3) > 0,
@@ -68,6 +72,10 @@ impl Plan {
         let mut steps: Vec<Step> =
             (0..SLOTS).map(|slot| Step::CreateBucket(slot, generator.settings())).collect();
         steps.extend(std::iter::repeat_with(|| generator.step()).flatten().take(length));
+        if generator.features.contains(&F::Packs) {
+            steps =
+                steps.chunks(PACK_EVERY).flat_map(|some| some.iter().cloned().chain([Step::Pack])).collect();
+        }
         Self { seed, features: generator.features, steps }
     }
 }

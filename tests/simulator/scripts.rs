@@ -231,3 +231,28 @@ fn the_standby_outlasts_old_disks_and_a_lost_part_of_its_primary() {
     steps.iter().for_each(|step| assert!(world.play(step).unwrap(), "{step:?} has no effect"));
     world.settle().unwrap();
 }
+
+/// The standby and a backup have packs of their own, or none.
+#[test]
+fn the_members_of_a_lost_pack_come_back_from_the_standby_or_a_backup() {
+    let Some(clock) = TestClock::take() else { return };
+    let (time, features) = (Time::new(clock), BTreeSet::from([Feature::Packs]));
+    for has_standby in [true, false] {
+        let mut world = World::start(&time, &features).unwrap();
+        let put = |key| Step::Write(0, Sender::Root, Write::Put(key, PIECE));
+        let play = |world: &mut World, steps: &[Step]| {
+            steps.iter().for_each(|step| assert!(world.play(step).unwrap(), "{step:?} has no effect"));
+        };
+        play(&mut world, &[Step::CreateBucket(0, settings(BucketKind::Plain)), put("a"), put("b")]);
+        if has_standby {
+            play(&mut world, &[Step::AddStandby]);
+        } else {
+            world.add_backup_plan().unwrap();
+        }
+        play(&mut world, &[Step::Settle, Step::Pack]);
+        let one_pack =
+            || Some(world.sites[0].part_files()).filter(|files| files.len() == 3).ok_or_else(String::new);
+        let files = time.until(one_pack).unwrap();
+        assert!(world.lose_files(&Vec::from_iter(&files)).unwrap());
+    }
+}

@@ -111,6 +111,8 @@ pub enum Step {
     /// Commands that must be refused, or must change nothing.
     Mistakes,
     PauseJob(&'static str),
+    /// Starts the job `pack` on each site. The next steps do not wait for it.
+    Pack,
     StartJob(&'static str),
     Restart {
         site: usize,

@@ -121,10 +121,18 @@ impl<'a> World<'a> {
     }
 
     pub fn add_site(&mut self) {
-        let volumes = if self.features.contains(&Feature::DiskFaults) { 3 } else { 1 };
+        let has_packs = self.features.contains(&Feature::Packs);
+        let volumes = match self.features.contains(&Feature::DiskFaults) {
+            _ if has_packs => 4,
+            true => 3,
+            false => 1,
+        };
         let database = self.features.contains(&Feature::PostgreSql).then(|| Database::create(self.time));
         self.sites.push(Site::start(volumes, database, |config| {
             config.site = self.relay.site();
+            if has_packs {
+                (config.layout.parity, config.storage.replicas) = (2, None);
+            }
             if let Some(Outside { cable, .. }) = &self.archive {
                 let archive = &mut config.archive;
                 (archive.endpoint, archive.bucket) = (Some(cable.url()), Some("cold".to_owned()));
@@ -164,6 +172,7 @@ impl<'a> World<'a> {
             Step::Mistakes => self.make_mistakes(),
             Step::PauseJob(job) => self.pause_job(job),
             Step::StartJob(job) => self.start_job(job),
+            Step::Pack => self.start_packing(),
             Step::Restart { site } => Ok(self.sites.get_mut(site).map(Site::restart).is_some()),
             Step::Kill { site, during } => self.kill(site, during),
             Step::DamageFile { site, file } => Ok(self.damage_file(site, file)),

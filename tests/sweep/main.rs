@@ -1,6 +1,6 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 //! Interrupts short workloads at each disk operation: with a power cut ([`crash_states`]) or with an error
-//! ([`faults`]). [`shards`] has the power cuts with erasure coding.
+//! ([`faults`]). [`shards`] has the power cuts with erasure coding, and [`packs`] those with packs.
 //!
 //! RocksDB does its own file access, which is not included. The drills in `conformance/` let its system calls
 //! fail one by one, with a server in a child process.
@@ -9,6 +9,7 @@
 
 mod crash_states;
 mod faults;
+mod packs;
 #[path = "../rig/mod.rs"]
 mod rig;
 mod shards;

@@ -32,14 +32,14 @@ const PARITY_1: Storage = Storage::parity(1);
 const PARITY_2: Storage = Storage::parity(2);
 
 /// Steps on four volumes.
-struct Case {
-    name: &'static str,
+pub struct Case {
+    pub name: &'static str,
     /// Steps that create the initial state from any state of this case.
-    before: Vec<Step>,
+    pub before: Vec<Step>,
     /// Steps that the power cut interrupts.
-    work: Vec<Step>,
+    pub work: Vec<Step>,
     /// Scheme of all blobs after the work.
-    scheme: Scheme,
+    pub scheme: Scheme,
 }
 
 /// Writes an object. An even seed gives a body that compression shrinks.
@@ -123,7 +123,7 @@ impl Case {
     }
 
     /// Cuts the power at each disk operation. Returns the number of tested states.
-    async fn cut_at_each_operation(&self) -> usize {
+    pub async fn cut_at_each_operation(&self) -> usize {
         let mut world = World::new(Shape::new(4, PARITY_2), 1).await;
         world.finds_damage_directly = true;
         let mut states = 0;
@@ -143,7 +143,7 @@ impl Case {
     }
 }
 
-async fn run_all(world: &mut World, steps: &[Step]) -> Comparison {
+pub async fn run_all(world: &mut World, steps: &[Step]) -> Comparison {
     for step in steps {
         world.run(step).await?;
     }

@@ -31,13 +31,16 @@ use holdall_engines::meta::RowKey;
 use holdall_engines::meta::Transaction;
 use holdall_engines::meta::UsageDelta;
 use holdall_engines::meta::keys;
+use holdall_engines::meta::records::BlobLocation;
 use holdall_engines::meta::records::BlobOwner;
 use holdall_engines::meta::records::Layout;
 use holdall_engines::meta::records::Object;
 use holdall_engines::meta::records::ObjectBody;
 use holdall_engines::meta::records::ObjectHead;
+use holdall_engines::meta::records::PackedBlob;
 use holdall_engines::meta::records::Part;
 use holdall_engines::meta::records::PartBody;
+use holdall_engines::meta::records::ReclaimTask;
 use holdall_engines::meta::records::RepairTask;
 use holdall_engines::meta::records::Upload;
 
@@ -57,7 +60,8 @@ pub(super) struct RowBatch<'a> {
     pub(super) meta: &'a MetadataStore,
     pub(super) buckets: HashMap<BucketId, RebuiltBucket>,
     pub(super) recovered: RecoveredBucket,
-    copies: usize,
+    /// Number of copies that each blob should have.
+    pub(super) copies: usize,
 }
 
 impl<'a> RowBatch<'a> {
@@ -188,6 +192,15 @@ impl<'a> RowBatch<'a> {
             }
             leave_out_part(&found_blob.owner, other, rebuilt);
             drop_blob(transaction, other, &row);
+            // The sweep finds the files of a blob without a reference, but not its place in a pack.
+            if self
+                .meta
+                .get::<PackedBlob>(&keys::packs::packed(other), ReadLevel::Any)?
+                .into_option()
+                .is_some()
+            {
+                transaction.put(keys::reclaim(other), &ReclaimTask { blob: other, at: SystemClock.now() });
+            }
         }
         self.add_blob_reference(transaction, &found_blob, &row);
         let part = Part {
@@ -205,13 +218,23 @@ impl<'a> RowBatch<'a> {
 
     /// Adds the reference of a row to a blob, and a repair row if the blob lacks copies.
     fn add_blob_reference(&self, transaction: &mut Transaction, found_blob: &FoundBlob, row: &RowKey) {
-        let blob = found_blob.blob;
-        transaction.put_empty(keys::blobref(blob, row));
-        if let Some(location) = &found_blob.location {
+        transaction.put_empty(keys::blobref(found_blob.blob, row));
+        self.add_files(transaction, found_blob.blob, found_blob.copies, found_blob.location.as_ref());
+    }
+
+    /// Adds the location of a blob, and a repair row if it has too few `copies`.
+    pub(super) fn add_files(
+        &self,
+        transaction: &mut Transaction,
+        blob: BlobId,
+        copies: usize,
+        location: Option<&BlobLocation>,
+    ) {
+        if let Some(location) = location {
             transaction.put(keys::location(blob), location);
         }
-        if found_blob.copies < self.copies {
-            let missing = u8::try_from(self.copies - found_blob.copies).unwrap_or(u8::MAX);
+        if copies < self.copies {
+            let missing = u8::try_from(self.copies - copies).unwrap_or(u8::MAX);
             transaction.put(keys::repair(blob), &RepairTask { blob, missing, at: SystemClock.now() });
         }
     }

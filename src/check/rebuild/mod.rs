@@ -1,7 +1,7 @@
 //! `holdall check --rebuild-metadata`: the last resort when no metadata replica is left. Creates new rows
 //! from the owner sections of the part files.
 //!
-//! The rebuild restores every object in its own part file, with bucket, key, length, ETag, headers, user
+//! The rebuild restores every object in a part file or in a pack, with bucket, key, length, ETag, headers, user
 //! metadata, storage class, owner, date and checksum. It also restores every part of a multipart upload, as a
 //! part of an open upload. [`MISSING`] and `MISSING_SETTINGS` list what part files do not contain.
 //!
@@ -13,6 +13,7 @@
 mod archive;
 mod batch;
 mod finish;
+mod packs;
 mod place;
 mod recovered;
 mod scan;
@@ -36,14 +37,14 @@ pub use place::Plan;
 
 /// Data that part files do not contain, so a rebuild cannot restore it.
 pub const MISSING: [&str; 7] = [
-    "objects and last parts up to the inline limit (storage.inline_limit, 64 KiB by default): they were only in the \
+    "objects and last parts up to the inline limit (storage.inline_limit, by default 64 KiB, or 4 KiB with a parity): they were only in the \
      metadata, and their number is unknown",
     "buckets without an object in its own part file, the configuration of all buckets, and their regions",
     "objects that were copied on the server: their content comes back under the key that it was first written for, even \
      if that object was deleted",
     "which uploads were completed, with which parts: parts come back as open uploads, or with --include-uploads as objects \
      of all parts that are numbered without a gap; the last parts may be missing",
-    "deletions: an object that was deleted or overwritten recently may come back, if its part file still exists",
+    "deletions: an object that was deleted or overwritten recently may come back, if its part file or its pack still exists",
     "settings, cursors and queues of jobs",
     "checksums of objects that the first release wrote",
 ];
@@ -156,6 +157,7 @@ pub fn run(
     let mut batch = RowBatch::new(&database.meta, opened.copies(config.storage.copies()));
     progress.stage("part files", 256);
     let (send, receive) = std::sync::mpsc::sync_channel::<scan::Shard>(1);
+    let mut found_packs = Vec::new();
     std::thread::scope(|scope| {
         // A second thread reads the next directory while this one writes rows.
         scope.spawn(|| scan::run(&opened.volumes, send));
@@ -167,10 +169,12 @@ pub fn run(
                 rebuilt.leave_out(|| what);
             }
             batch.add(shard.blobs, &mut rebuilt)?;
+            found_packs.extend(shard.packs);
             progress.advance(1);
         }
         Ok::<(), Error>(())
     })?;
+    packs::run(&mut batch, &opened.volumes, found_packs, progress, &mut rebuilt)?;
     archive::run(&mut batch, options, config, progress, &mut rebuilt)?;
     finish::run(batch, options, config, &SystemEntropy, progress, &mut rebuilt)?;
     rebuilt.moved = database.put_in_place(&plan, opened.deployment)?;

@@ -30,11 +30,30 @@ pub(super) struct FoundBlob {
     pub(super) location: Option<BlobLocation>,
 }
 
+/// A pack with a valid file.
+pub(super) struct FoundPack {
+    pub(super) id: BlobId,
+    pub(super) created: Timestamp,
+    /// The valid files, each with the index of its volume.
+    pub(super) files: Vec<(usize, PartName)>,
+    /// As in [`FoundBlob`].
+    pub(super) copies: usize,
+    pub(super) location: Option<BlobLocation>,
+}
+
+/// The content of a valid file.
+enum FoundFile {
+    Blob(Box<FoundBlob>),
+    /// A pack that was written at this time.
+    Pack(Timestamp),
+}
+
 /// Part files of one directory.
 #[derive(Default)]
 pub(super) struct Shard {
     pub(super) files: u64,
     pub(super) blobs: Vec<FoundBlob>,
+    pub(super) packs: Vec<FoundPack>,
     /// Damaged or unreadable part files and directories.
     pub(super) bad: Vec<String>,
     /// Blobs without a readable owner section in any copy.
@@ -85,11 +104,12 @@ fn read(volumes: &[Arc<Volume>], first: u8) -> Shard {
 }
 
 impl Shard {
-    fn add(&mut self, volumes: &[Arc<Volume>], copies: Vec<Copy<Option<FoundBlob>>>) {
+    fn add(&mut self, volumes: &[Arc<Volume>], copies: Vec<Copy<Option<FoundFile>>>) {
         let files = files::valid_files(volumes, &copies);
         let Some(path) = copies.first().map(|copy| files::path_of(volumes, copy)) else { return };
-        let mut valid = Vec::with_capacity(copies.len());
+        let (mut valid, mut names) = (Vec::with_capacity(copies.len()), Vec::new());
         for copy in copies {
+            names.extend(copy.summary.is_ok().then_some((copy.volume, copy.name())));
             match copy.summary {
                 Ok(summary) => valid.push(summary),
                 Err(why) => self.bad.push(why),
@@ -102,12 +122,19 @@ impl Shard {
         let code = files.strongest_code();
         let (copies, location) = (files.strength(code), code.map(|_| files.location(code, None)));
         match valid.into_iter().flatten().next() {
-            Some(found) => self.blobs.push(FoundBlob { copies, location, ..found }),
+            Some(FoundFile::Blob(found)) => self.blobs.push(FoundBlob { copies, location, ..*found }),
+            Some(FoundFile::Pack(created)) => {
+                self.packs.push(FoundPack { id: names[0].1.blob, created, files: names, copies, location });
+            }
             None => self.unknown.push(format!("{path} has no readable owner section")),
         }
     }
 }
 
-fn inspect(volume: &Volume, name: PartName) -> Result<Option<FoundBlob>, Error> {
-    Ok(FoundBlob::of_tail(name.blob, &volume.open_file(name)?.blob_tail()?))
+fn inspect(volume: &Volume, name: PartName) -> Result<Option<FoundFile>, Error> {
+    let tail = volume.open_file(name)?.blob_tail()?;
+    Ok(match tail.pack_index() {
+        Some(_) => Some(FoundFile::Pack(tail.footer().created)),
+        None => FoundBlob::of_tail(name.blob, &tail).map(|found| FoundFile::Blob(Box::new(found))),
+    })
 }

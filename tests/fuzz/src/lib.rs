@@ -9,6 +9,7 @@ pub mod certificates;
 pub mod chunks;
 pub mod documents;
 pub mod minio_disk;
+pub mod pack_index;
 pub mod part_file;
 pub mod policy;
 pub mod post_form;

@@ -1,7 +1,7 @@
 //! Admin API and command line, with a server in its own process.
 
 mod api;
-mod command;
+pub mod command;
 mod compression;
 mod confirmation;
 mod crowd;

@@ -5,6 +5,7 @@ mod damage;
 mod deployment;
 mod growth;
 mod many_keys;
+mod packs;
 mod rebuild;
 mod replicas;
 mod scale;

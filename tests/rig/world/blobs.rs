@@ -25,7 +25,7 @@ use crate::rig::part_files::Scheme;
 type Harm = fn(&World, &Path, &mut Random);
 
 impl World {
-    /// Returns all blobs that any bucket refers to.
+    /// Returns the blobs whose files contain the objects of any bucket.
     pub async fn named(&self) -> Outcome<BTreeSet<BlobId>> {
         let mut named = BTreeSet::new();
         for bucket in 0..BUCKETS.len() {
@@ -68,7 +68,7 @@ impl World {
     pub(super) async fn is_readable(&self, (bucket, key): ObjectIndex) -> bool {
         let rig = self.at(bucket).await.unwrap().unwrap();
         let Some(object) = rig.object(KEYS[key]).await.unwrap() else { return true };
-        let blobs = rig.blobs_of(&object).await.unwrap();
+        let blobs = rig.containers(rig.blobs_of(&object).await.unwrap()).unwrap();
         let is_avoided =
             |volume: &VolumeStatus| matches!(volume.health, VolumeHealth::Failed | VolumeHealth::Probing);
         let avoided: Vec<_> =
@@ -147,7 +147,7 @@ impl World {
     pub(super) async fn damage(&mut self, (bucket, key): ObjectIndex, harm: Harm) -> Outcome<()> {
         let rig = self.at(bucket).await?.ok_or("no bucket")?;
         let object = rig.object(KEYS[key]).await?.ok_or("no object")?;
-        for blob in rig.blobs_of(&object).await? {
+        for blob in rig.containers(rig.blobs_of(&object).await?)? {
             self.harm_file(blob, harm, &mut Random(9));
             rig.file_repair(blob, 1)?;
         }

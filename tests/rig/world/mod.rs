@@ -31,6 +31,7 @@ use holdall::sys::disk::Lasts;
 use holdall::sys::disk::SimDisk;
 use holdall::sys::entropy::SeededEntropy;
 use holdall::sys::metrics::Metrics;
+use holdall_store::store::PackEffort;
 
 use super::Outcome;
 use super::Random;
@@ -68,6 +69,10 @@ impl Shape {
 #[derive(Debug, Clone)]
 pub enum Step {
     Request(Request),
+    /// Sends requests for different objects at the same time.
+    Together(Vec<Request>),
+    /// Packs all small blobs, and rewrites all packs with garbage.
+    Pack,
     /// Processes all reclaim rows.
     Reclaim,
     /// Deletes orphans on all volumes, and the rows of finished uploads.
@@ -189,13 +194,17 @@ impl World {
     pub async fn run(&mut self, step: &Step) -> Comparison {
         match step {
             // Background jobs wait for a hung volume without a time limit, so they are skipped.
-            Step::Reclaim | Step::Sweep | Step::Repair | Step::Recode if self.is_hung => Ok(()),
-            Step::Request(_) | Step::Reclaim | Step::Sweep | Step::Repair | Step::Recode => {
-                match self.attempt(step).await {
-                    Ok(comparison) => comparison,
-                    Err(failure) => self.check_reason(step, &failure).await,
-                }
-            }
+            Step::Reclaim | Step::Sweep | Step::Repair | Step::Recode | Step::Pack if self.is_hung => Ok(()),
+            Step::Request(_)
+            | Step::Together(_)
+            | Step::Reclaim
+            | Step::Sweep
+            | Step::Repair
+            | Step::Recode
+            | Step::Pack => match self.attempt(step).await {
+                Ok(comparison) => comparison,
+                Err(failure) => self.check_reason(step, &failure).await,
+            },
             Step::Configure(storage) => {
                 self.shape.storage = *storage;
                 self.restart(false, &mut |_| 1).await
@@ -249,6 +258,12 @@ impl World {
     pub async fn attempt(&mut self, step: &Step) -> Outcome<Comparison> {
         match step {
             Step::Request(request) => self.try_request(request).await,
+            Step::Together(requests) => self.try_together(requests).await,
+            Step::Pack => {
+                let written = self.rig().pack(PackEffort::Everything).await?;
+                *self.tally.entry("packs written").or_default() += written as usize;
+                Ok(Ok(()))
+            }
             Step::Reclaim => self.rig().reclaim().await.map(Ok),
             Step::Repair => self.repair().await,
             Step::Recode => self.recode().await.map(Ok),
@@ -291,12 +306,30 @@ impl World {
 
     /// Sends a request to the store, and to the model if the store has replied.
     async fn try_request(&mut self, request: &Request) -> Outcome<Comparison> {
-        let rig = self.rig.as_ref().expect("the store is open between two steps");
-        let (reply, begun) = self.client.send(rig, request).await?;
+        let sent = self.client.send(self.rig(), request).await?;
+        Ok(self.compare_reply(request, sent))
+    }
+
+    /// The same for several requests at once. Each one that succeeds reaches the model, even if another one fails.
+    async fn try_together(&mut self, requests: &[Request]) -> Outcome<Comparison> {
+        let sent =
+            futures_util::future::join_all(requests.iter().map(|it| self.client.send(self.rig(), it))).await;
+        let mut outcome = Ok(Ok(()));
+        for (request, sent) in requests.iter().zip(sent) {
+            match sent.map(|sent| self.compare_reply(request, sent)) {
+                Ok(Ok(())) => {}
+                Ok(difference) => return Ok(difference),
+                Err(failure) => outcome = Err(failure),
+            }
+        }
+        outcome
+    }
+
+    fn compare_reply(&mut self, request: &Request, (reply, begun): (Reply, Option<UploadId>)) -> Comparison {
         let expected = self.client.expected(&mut self.model, request, begun);
         let text = |reply: &Reply| format!("{reply:?}").chars().take(300).collect::<String>();
         let differ = || format!("{} instead of {}", text(&reply), text(&expected));
-        Ok(if reply == expected { Ok(()) } else { Err(differ()) })
+        if reply == expected { Ok(()) } else { Err(differ()) }
     }
 
     async fn at(&self, bucket: usize) -> Outcome<Option<Rig>> {
@@ -310,13 +343,13 @@ impl World {
                 matches!(failure.kind, Kind::Unavailable | Kind::Damaged)
                     && !self.is_readable(*object_index).await
             }
-            Step::Request(Request::Put(..) | Request::Part(..)) => {
+            Step::Request(Request::Put(..) | Request::Part(..)) | Step::Together(_) => {
                 // Shards can spare at least as many volumes as the copies with the same protection.
                 let spare = (self.shape.storage.replicas - 1) / 2;
                 failure.kind == Kind::Unavailable && self.had_faults.len() > spare
             }
             Step::Reclaim | Step::Sweep => failure.kind == Kind::Unavailable && !self.had_faults.is_empty(),
-            Step::Recode => {
+            Step::Recode | Step::Pack => {
                 matches!(failure.kind, Kind::Unavailable | Kind::Damaged) && !self.had_faults.is_empty()
             }
             _ => false,

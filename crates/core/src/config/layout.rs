@@ -14,6 +14,9 @@ const COMPRESSION: &str = "storage.compression";
 /// Default of `storage.hdd_classes`: the storage classes for data that is seldom read.
 pub(super) const HDD_CLASSES_DEFAULT: &str = "STANDARD_IA, ONEZONE_IA, GLACIER_IR, GLACIER, DEEP_ARCHIVE";
 
+/// Default of `storage.inline_limit` with a parity. An inline body is on up to five volumes, so larger ones go to packs.
+const INLINE_WITH_PARITY: usize = 4 << 10;
+
 /// Maximum number of parity shards. An upload needs a buffer for each.
 pub const PARITY_MAX: u8 = 4;
 
@@ -49,10 +52,12 @@ impl DataLayout {
         (self.parity > 0).then(|| usize::from(self.parity) + 1)
     }
 
-    /// Returns `config` with the number of copies that follows from the parity.
+    /// Returns `config` with the number of copies and the inline limit that follow from the parity.
     pub fn applied_to(&self, config: &Config) -> Config {
         let mut config = config.clone();
         config.storage.replicas = self.copies().or(config.storage.replicas);
+        config.storage.inline_limit =
+            config.storage.inline_limit.or((self.parity > 0).then_some(INLINE_WITH_PARITY));
         config
     }
 

@@ -113,9 +113,9 @@ fn read(sources: &Sources, machine: &Machine) -> (Loaded, Vec<String>) {
     problems.extend(minio_variables::unmet_demands(&mut loaded, &of_minio));
     default_buckets::apply_block(&mut loaded);
     // Settings are equal whether a default is given or not. This one depends on other settings.
-    let storage = &mut loaded.config.storage;
+    let (storage, has_parity) = (&mut loaded.config.storage, loaded.config.layout.parity > 0);
     let default = storage.inline_default();
-    storage.inline_limit = storage.inline_limit.filter(|limit| *limit != default);
+    storage.inline_limit = storage.inline_limit.filter(|limit| *limit != default || has_parity);
     (loaded, problems)
 }
 

@@ -217,10 +217,22 @@ impl Tail {
         md5: Md5Digest,
         owner: &[u8],
     ) -> Self {
+        Self::of_pieces((id, created), length, &[rest], sums, md5, owner)
+    }
+
+    /// The same if the rest of the payload is in several pieces.
+    pub(super) fn of_pieces(
+        (id, created): (BlobId, Timestamp),
+        length: u64,
+        rest: &[&[u8]],
+        sums: BlockSums,
+        md5: Md5Digest,
+        owner: &[u8],
+    ) -> Self {
         let is_compressed = owner.first() == Some(&FRAMES_MARK);
         let kind = if is_compressed { PayloadKind::Compressed } else { PayloadKind::Plain };
         let footer = Footer { id, length, owner_length: 0, table_crc: 0, md5, created };
-        Self::assemble(footer, kind, &[rest], &sums.finish(), owner)
+        Self::assemble(footer, kind, rest, &sums.finish(), owner)
     }
 
     /// Creates the tail of a shard of the blob with the tail `whole`. `rest` is the end of the shard's payload, in pieces.

@@ -23,6 +23,7 @@ mod frames;
 mod health;
 mod identity;
 mod name;
+mod pack;
 mod part_reader;
 mod part_tail;
 mod part_writer;
@@ -84,6 +85,8 @@ pub use identity::is_foreign;
 pub use identity::is_incidental;
 pub use name::PartName;
 pub use name::ShardId;
+pub use pack::PackContent;
+pub use pack::PackEntry;
 pub use part_reader::PartReader;
 pub use part_tail::PartTail;
 pub use part_writer::PartWriter;
@@ -246,8 +249,21 @@ impl Volume {
     /// The same for a copy or a shard.
     #[doc(hidden)]
     pub fn create_file(&self, name: PartName, length_hint: Option<u64>) -> Result<PartWriter, Error> {
+        self.check_free_space(&self.path(name), length_hint.unwrap_or(UNCACHED_FROM_BYTES))?;
+        self.create_unchecked(name, length_hint)
+    }
+
+    /// The same for a file that frees more space than it takes. It may use half of the reserve.
+    #[doc(hidden)]
+    pub fn create_in_reserve(&self, name: PartName, length: u64) -> Result<PartWriter, Error> {
+        match space::fits_into_reserve(self.space()?, length) {
+            true => self.create_unchecked(name, Some(length)),
+            false => Err(Error::new("create", &self.path(name), VolumeErrorKind::NoSpace)),
+        }
+    }
+
+    fn create_unchecked(&self, name: PartName, length_hint: Option<u64>) -> Result<PartWriter, Error> {
         let path = self.path(name);
-        self.check_free_space(&path, length_hint.unwrap_or(UNCACHED_FROM_BYTES))?;
         // Shards are short, but their blobs are long.
         let blob_length = length_hint.map(|length| length * name.code().map_or(1, |code| code.data.into()));
         let new = NewFile { reserve_bytes: length_hint.unwrap_or(0), ..self.new_file(blob_length) };

@@ -21,6 +21,7 @@ pub mod lifecycle;
 pub mod mail;
 mod metadata;
 mod migrate;
+pub mod pack;
 pub mod previews;
 mod read_protection;
 mod rebalance;

@@ -123,7 +123,7 @@ impl RecodeJob {
         }
         self.begin(control).await?;
         let Some(pass) = &mut self.all else { return Ok(false) };
-        let blobs = self.store.maintenance().referenced_blob_page(pass.after, BATCH).await?;
+        let blobs = self.store.maintenance().recodable_page(pass.after, BATCH).await?;
         if let Some(last) = blobs.last() {
             pass.convert(&self.store, &blobs, (control, true), true).await;
             // Ids are random, so the position of the last one is the share that is done.

@@ -33,12 +33,14 @@ pub(super) struct FileLength {
     /// The length or an estimate of it; `None` if it is unknown.
     pub(super) expected: Option<u64>,
     pub(super) is_exact: bool,
+    may_use_reserve: bool,
 }
 
 impl FileLength {
     /// Returns the length of a copy of a blob.
     pub(super) fn of_copy(new: &NewBlob) -> Self {
-        Self { expected: new.expected_length(), is_exact: new.stored == StoredLength::Same }
+        let (expected, is_exact) = (new.expected_length(), new.stored == StoredLength::Same);
+        Self { expected, is_exact, may_use_reserve: new.may_use_reserve }
     }
 }
 
@@ -231,11 +233,14 @@ impl CopyRequests {
 pub(super) fn start_file(
     slot: &Arc<VolumeSlot>,
     name: PartName,
-    FileLength { expected, is_exact }: FileLength,
+    FileLength { expected, is_exact, may_use_reserve }: FileLength,
 ) -> Result<StartedCall<CopyWrite>, VolumeFailure> {
     let volume = slot.volume().ok_or(VolumeFailure::Absent)?;
     let copy_slot = Arc::clone(slot);
     slot.start_call(DiskOperation::Write, move || {
+        if let Some(length) = expected.filter(|_| may_use_reserve) {
+            return Ok(CopyWrite::new(copy_slot, volume.create_in_reserve(name, length)?));
+        }
         // Nothing is preallocated for an estimate, so a nearly full volume would fail only during the upload.
         if let Some(estimate) = expected.filter(|_| !is_exact) {
             volume.check_free_space(&volume.path(name), estimate)?;

@@ -11,6 +11,8 @@ pub(crate) struct NewBlob {
     pub(crate) stored: StoredLength,
     /// Class of the volumes; `None` for any.
     pub(crate) class: Option<VolumeClass>,
+    /// `true` if the blob replaces files that take more space, so that it must fit on a full volume.
+    pub(crate) may_use_reserve: bool,
 }
 
 /// Length of the payload of a new blob.
@@ -26,8 +28,13 @@ pub(crate) enum StoredLength {
 impl NewBlob {
     /// Describes a copy of the blob with this tail.
     pub(crate) fn copy_of(tail: &PartTail, class: VolumeClass) -> Self {
-        let stored = tail.frames().map_or(StoredLength::Same, |_| StoredLength::About(tail.footer().length));
-        Self { content_length: Some(tail.content_length()), stored, class: Some(class) }
+        let (content_length, stored) = (Some(tail.content_length()), Self::stored_length_of(tail));
+        Self { content_length, stored, class: Some(class), may_use_reserve: false }
+    }
+
+    /// Returns the length of the payload of the blob with this tail.
+    pub(crate) fn stored_length_of(tail: &PartTail) -> StoredLength {
+        tail.frames().map_or(StoredLength::Same, |_| StoredLength::About(tail.footer().length))
     }
 
     /// Returns the probable length of the payload.

@@ -157,7 +157,7 @@ impl OpenBlob {
         }
     }
 
-    const fn bad(&self) -> usize {
+    pub(super) const fn bad(&self) -> usize {
         match &self.files {
             OpenFiles::Copies(copies) => copies.bad,
             OpenFiles::Shards(shards) => shards.sources.bad,

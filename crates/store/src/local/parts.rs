@@ -16,6 +16,7 @@ use super::create_shards::create_shards;
 use super::files_at;
 use super::locations::BlobFiles;
 use super::metadata::LocalMetadata;
+use super::packs::has_pack_rows;
 use super::pool::VolumePool;
 use super::pool::by_free_space;
 use super::shard_reads::HedgeBudget;
@@ -42,6 +43,7 @@ use crate::resources::upload_buffers::UploadBuffers;
 use crate::sys::machine;
 use crate::sys::metrics::Metrics;
 use crate::sys::timer;
+use crate::volume::BLOCK_BYTES;
 use crate::volume::BufferPool;
 use crate::volume::CELL_BLOCKS_MAX;
 use crate::volume::PartName;
@@ -69,6 +71,8 @@ pub(crate) struct LocalPartFiles {
     pub(super) metadata: Option<LocalMetadata>,
     /// `true` if there may be a location row. Until then, reads and deletions do not look for one.
     pub(super) has_locations: AtomicBool,
+    /// The same for the rows about packs.
+    pub(super) has_packs: AtomicBool,
     pub(super) hedges: Arc<HedgeBudget>,
     /// One permit for each file descriptor that reads can use to keep more than one shard open.
     pub(crate) spare_files: Arc<Semaphore>,
@@ -106,19 +110,22 @@ impl LocalPartFiles {
             slots.push(Arc::new(slot));
         }
         let roster = Arc::new(discovered.roster.clone());
-        let (mut rules, mut has_locations) = (PlacementRules::default(), false);
+        let (mut rules, mut has_locations, mut has_packs) = (PlacementRules::default(), false, false);
         rules.replicas_max = settings.replicas;
         if let Some(rows) = metadata.as_ref().map(LocalMetadata::store) {
             has_locations = !rows.scan::<Empty>(&keys::locations(), None, 1)?.is_empty();
+            has_packs = has_pack_rows(rows)?;
         }
         let members = VolumeMap::new(slots, roster, Arc::new(rules), &HashSet::new());
         let spare_files = machine::open_files_max().saturating_sub(SPARE_FILES_FROM) / 4;
         Ok(Self {
             members: RwLock::new(Arc::new(members)),
             buffers,
-            page_cache_buffers: BufferPool::new(AT_ONCE_BYTES, PAGE_CACHE_BUFFERS),
+            // The members of a pack do not begin with a block.
+            page_cache_buffers: BufferPool::new(AT_ONCE_BYTES + BLOCK_BYTES, PAGE_CACHE_BUFFERS),
             metadata,
             has_locations: has_locations.into(),
+            has_packs: has_packs.into(),
             hedges: Arc::default(),
             spare_files: Arc::new(Semaphore::new(spare_files.min(1 << 20) as usize)),
             metrics,

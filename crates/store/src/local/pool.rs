@@ -20,6 +20,9 @@ const SHARD_CONTENT_MIN: u64 = 256 << 10;
 /// Number of stripes of a blob whose length is only estimated, at least. The parity of an incomplete stripe wastes space.
 const ESTIMATED_STRIPES_MIN: u64 = 8;
 
+/// Part of a pool that a recoding leaves free for clients if it needs more space than before: one fiftieth.
+const FREE_DIVISOR: u64 = 50;
+
 /// Active volumes that take part files.
 pub(crate) struct VolumePool {
     /// `None` for the pool of all volumes.
@@ -85,6 +88,12 @@ impl VolumePool {
     /// Returns the code of a blob while all volumes work.
     pub(super) fn full_code_for(&self, new: &NewBlob) -> Option<ErasureCode> {
         self.code_for(new, self.members.len(), CELL_BLOCKS_MAX)
+    }
+
+    /// Returns whether the pool has more free space than a recoding leaves to clients.
+    pub(crate) fn has_room_to_grow(&self) -> bool {
+        let free: u64 = self.slots.iter().map(|slot| slot.free_bytes()).sum();
+        free > self.members.iter().map(|(_, size)| size / FREE_DIVISOR).sum()
     }
 
     /// Returns whether the volumes that are present have about the same free space, so that the ring fills them together.

@@ -19,7 +19,6 @@ use super::create_shards::create_shards;
 use super::locations::BlobFiles;
 use super::open_blob::OpenBlob;
 use super::parts::names_of;
-use super::pool::VolumePool;
 use super::pool::by_free_space;
 use super::scrub::FileVerdict;
 use crate::base::BlobId;
@@ -27,7 +26,6 @@ use crate::base::ErasureCode;
 use crate::base::VolumeClass;
 use crate::local::NewBlob;
 use crate::local::RepairOutcome;
-use crate::local::StoredLength;
 use crate::meta::records::BlobLocation;
 use crate::resources::Error;
 use crate::resources::Throttle;
@@ -38,9 +36,6 @@ use crate::volume::BlockSums;
 use crate::volume::CELL_BLOCKS_MAX;
 use crate::volume::PartTail;
 use crate::volume::Tail;
-
-/// Part of a pool that a recoding leaves free for clients if it needs more space than before: one fiftieth.
-const FREE_DIVISOR: u64 = 50;
 
 /// Result of recoding a blob.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -72,8 +67,8 @@ impl LocalPartFiles {
         let tail = Bytes::from(source.tail().ok_or_else(|| damaged("its tail cannot be read"))?);
         let tail = PartTail::decode(blob, &tail).map_err(damaged)?;
         let (pool, length) = (members.pool(class), tail.footer().length);
-        let stored = if tail.frames().is_some() { StoredLength::About(length) } else { StoredLength::Same };
-        let new = NewBlob { content_length: Some(tail.content_length()), stored, class: pool.class };
+        let (content_length, stored) = (Some(tail.content_length()), NewBlob::stored_length_of(&tail));
+        let new = NewBlob { content_length, stored, class: pool.class, may_use_reserve: false };
         let (old_code, code) = (source.shards().map(|shards| shards.sources.code), pool.full_code_for(&new));
         let shape = |code: Option<ErasureCode>| code.map(|code| (code.data, code.parity));
         let is_in_place = pool.class.is_none() || row.as_ref().is_some_and(|row| row.class == pool.class);
@@ -91,7 +86,7 @@ impl LocalPartFiles {
         }
         let needed = |code: Option<ErasureCode>| code.map_or(1, ErasureCode::needed);
         let grows = !is_in_place || width * needed(old_code) > old_width * needed(code);
-        if grows && !has_room_to_grow(pool) {
+        if grows && !pool.has_room_to_grow() {
             return Err(Error::NoSpace);
         }
         if shape(old_code) == shape(code) {
@@ -233,7 +228,7 @@ impl LocalPartFiles {
     }
 
     /// Reads every new file completely, and calculates the parity again.
-    async fn read_back<P: Throttle>(
+    pub(super) async fn read_back<P: Throttle>(
         &self,
         blob: BlobId,
         location: Option<&BlobLocation>,
@@ -265,10 +260,4 @@ impl LocalPartFiles {
         }
         Ok(())
     }
-}
-
-/// Returns whether a pool has more free space than a recoding leaves to clients.
-fn has_room_to_grow(pool: &VolumePool) -> bool {
-    let free: u64 = pool.slots.iter().map(|slot| slot.free_bytes()).sum();
-    free > pool.members.iter().map(|(_, size)| size / FREE_DIVISOR).sum()
 }

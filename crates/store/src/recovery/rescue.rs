@@ -3,6 +3,7 @@
 //! A blob never changes, and has the same id and checksums everywhere. So any copy is the right one, however old it is.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 
 use futures_util::StreamExt as _;
@@ -24,6 +25,9 @@ use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
 use crate::store::transfer::blob::BlobSlice;
+
+/// Number of blobs that are asked for together. Lost packs can have many more members.
+const GROUP_MAX: usize = 65_536;
 
 /// The places that may have a copy of a lost blob.
 pub struct RescueSources<'a> {
@@ -70,8 +74,32 @@ impl<'a> RescueSources<'a> {
         }))
     }
 
+    /// Rescues blobs, and the members of those that are packs. The sources know nothing of this store's packs.
+    pub async fn rescue<P: Throttle>(&self, mut lost: BTreeSet<BlobId>, throttle: &P) -> RescueReport {
+        let mut report = RescueReport::default();
+        while !lost.is_empty() {
+            let mut containers = BTreeMap::new();
+            while containers.len() < GROUP_MAX
+                && let Some(container) = lost.pop_first()
+            {
+                match self.store.local_volumes.contents_of(container).await {
+                    Ok(blobs) => containers.extend(blobs.into_iter().map(|blob| (blob, container))),
+                    Err(error) => {
+                        report.lost.insert(container);
+                        report.error = Some(error.into());
+                    }
+                }
+            }
+            let group = self.ask_sources(containers.keys().copied().collect(), throttle).await;
+            report.lost.extend(group.lost.iter().filter_map(|blob| containers.get(blob)));
+            report.rescued += group.rescued;
+            report.error = group.error.or(report.error);
+        }
+        report
+    }
+
     /// Asks each source for the blobs that are still lost. The failure of one does not stop the others.
-    pub async fn rescue<P: Throttle>(&self, lost: BTreeSet<BlobId>, throttle: &P) -> RescueReport {
+    async fn ask_sources<P: Throttle>(&self, lost: BTreeSet<BlobId>, throttle: &P) -> RescueReport {
         let report = RefCell::new(RescueReport { lost, ..RescueReport::default() });
         if let Some(link) = &self.standby
             && let Err(error) = self.ask_standby(link, &report, throttle).await

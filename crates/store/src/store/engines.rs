@@ -91,7 +91,7 @@ pub(super) enum Writes {
 
 /// Reader of a blob.
 pub(crate) enum OpenPart {
-    Local(local::OpenBlob),
+    Local(local::OpenContent),
     Remote(RemotePart),
 }
 
@@ -359,13 +359,21 @@ impl PartEngine {
 
     /// Opens a blob for verified reads. Returns `None` if no copy exists.
     pub(crate) async fn open(&self, blob: BlobId) -> Result<Option<OpenPart>, Error> {
-        self.open_at(blob, 0).await
+        self.open_at(blob, 0, true).await
     }
 
-    /// The same for a read that begins at `offset`. Only the shard with this byte is opened.
-    pub(super) async fn open_at(&self, blob: BlobId, offset: u64) -> Result<Option<OpenPart>, Error> {
+    /// The same for a read that begins at `offset`. Only the shard with this byte is opened. Without `needs_tail`,
+    /// [`OpenPart::tail`] may be unknown.
+    pub(super) async fn open_at(
+        &self,
+        blob: BlobId,
+        offset: u64,
+        needs_tail: bool,
+    ) -> Result<Option<OpenPart>, Error> {
         match self {
-            Self::Local(local) => Ok(local.open(blob, offset).await?.map(OpenPart::Local)),
+            Self::Local(local) => {
+                Ok(local.open_content(blob, offset, needs_tail).await?.map(OpenPart::Local))
+            }
             Self::Remote(remote) => Ok(Box::pin(remote.open(blob)).await?.map(OpenPart::Remote)),
         }
     }
@@ -373,7 +381,9 @@ impl PartEngine {
     /// Returns the number of copies of a blob that are reachable and cannot be opened. The server does not see those of a part store.
     pub(super) async fn count_bad_copies(&self, blob: BlobId) -> usize {
         match self {
-            Self::Local(local) => local.count_bad_copies(blob).await,
+            Self::Local(local) => {
+                local.count_bad_copies(local.container_of(blob).await.unwrap_or(blob)).await
+            }
             Self::Remote(_) => 0,
         }
     }
@@ -381,7 +391,7 @@ impl PartEngine {
     /// Reads and verifies a range.
     pub(crate) async fn read(&self, part: &mut OpenPart, range: Range<u64>) -> Result<Bytes, Error> {
         match (self, part) {
-            (Self::Local(local), OpenPart::Local(part)) => local.read(part, range).await,
+            (Self::Local(local), OpenPart::Local(part)) => local.read_content(part, range).await,
             (_, OpenPart::Remote(part)) => Box::pin(part.read(range)).await,
             (Self::Remote(_), OpenPart::Local(_)) => Err(other_engine()),
         }
@@ -391,7 +401,7 @@ impl PartEngine {
     /// too long, or after any error; [`Self::read`] then returns the error.
     pub(super) fn read_at_once(&self, part: &mut OpenPart, range: Range<u64>) -> Option<Bytes> {
         match (self, part) {
-            (Self::Local(local), OpenPart::Local(part)) => local.read_at_once(part, range),
+            (Self::Local(local), OpenPart::Local(part)) => local.read_content_at_once(part, &range),
             (_, OpenPart::Remote(part)) => part.read_at_once(&range),
             (Self::Remote(_), OpenPart::Local(_)) => None,
         }
@@ -519,7 +529,7 @@ impl OpenPart {
     /// Starts to read a range that is needed next. Returns whether it did.
     pub(crate) fn read_ahead(&mut self, range: Range<u64>) -> bool {
         match self {
-            Self::Local(local) => local.read_ahead(range),
+            Self::Local(local) => local.read_ahead(&range),
             Self::Remote(remote) => remote.read_ahead(range),
         }
     }

@@ -22,7 +22,7 @@ impl Store {
     }
 
     /// Turns erasure coding on: long blobs on the volumes get this number of parity shards, from 1 to 4.
-    /// [`Settings::replicas`](super::Settings::replicas) must be one more, because short blobs keep their copies.
+    /// [`Settings::replicas`](super::Settings::replicas) must be one more, because short blobs have copies until they are packed.
     #[must_use]
     pub fn with_parity(self, parity: u8) -> Self {
         if let Some(service) = self.membership_service.as_ref().filter(|_| parity > 0) {
@@ -77,6 +77,7 @@ impl Store {
 
     /// Describes a new blob that is not compressed.
     pub(super) fn new_blob(&self, content_length: Option<u64>, storage_class: &str) -> NewBlob {
-        NewBlob { content_length, stored: StoredLength::Same, class: Some(self.volume_class(storage_class)) }
+        let class = Some(self.volume_class(storage_class));
+        NewBlob { content_length, stored: StoredLength::Same, class, may_use_reserve: false }
     }
 }

@@ -25,6 +25,8 @@ use super::blobs::blob_locks::BlobLocks;
 use super::blobs::downloads::Downloads;
 use super::blobs::frame_encoder::CompressorPool;
 use super::blobs::hashers::Hashers;
+use super::blobs::packs::batch::Batcher;
+use super::blobs::packs::pass::PackBacklog;
 use super::blobs::protection::BlobCounts;
 use super::blobs::redundancy::BlobCounters;
 use super::blobs::reply::BrokenReads;
@@ -60,6 +62,7 @@ pub(super) struct Commits {
 /// The memory and the threads through which content passes.
 pub(super) struct Transfers {
     pub(super) upload_buffers: Arc<UploadBuffers>,
+    pub(super) batcher: Batcher,
     pub(super) hashers: Hashers,
     pub(super) compressors: CompressorPool,
     pub(super) downloads: Arc<Downloads>,
@@ -89,6 +92,7 @@ pub(super) struct Inspection {
     pub(super) needs_census: AtomicBool,
     /// Blobs that the first census has found so far.
     pub(super) first_counts: RwLock<BlobCounts>,
+    pub(super) pack_backlog: RwLock<PackBacklog>,
     pub(super) last_scrub: RwLock<Option<ScrubSummary>>,
     /// Corrupt copies and shards that the running scrub has found.
     pub(super) scrub_damage: AtomicU64,
@@ -159,6 +163,7 @@ impl Transfers {
     ) -> Self {
         Self {
             upload_buffers,
+            batcher: Batcher::default(),
             hashers: Hashers::new((settings.threads / 8).max(1)),
             compressors: CompressorPool::new((settings.threads / 4).max(1)),
             downloads: Arc::new(Downloads::new(settings.upload_memory_bytes as u64 / 2)),

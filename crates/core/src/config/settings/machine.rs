@@ -213,7 +213,7 @@ pub(super) const MACHINE: &[Setting] = &[
     Setting {
         key: "storage.inline_limit",
         variable: "HOLDALL_INLINE_LIMIT",
-        meaning: "Largest object that is stored with its metadata instead of in a file of its own; with storage.engines, the default is 4KiB",
+        meaning: "Largest object that is stored with its metadata instead of in a part file; with storage.parity or storage.engines, the default is 4KiB",
         default: "64KiB",
         allowed: "a size from 0 to 256KiB",
         apply: |config, given| {

@@ -29,7 +29,7 @@ pub fn recodes() -> RowKey {
     SystemRow::Recode.row()
 }
 
-/// Returns the blob in the key of a location, or of a row of the recode queue.
+/// Returns the blob in the key of a system row that is named after one blob, such as its location.
 pub fn blob_of_system_row(key: &RowKey) -> Option<BlobId> {
     std::str::from_utf8(key.bytes()).ok()?.split_once('/')?.1.parse().ok()
 }

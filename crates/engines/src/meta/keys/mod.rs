@@ -20,6 +20,7 @@ pub mod files;
 pub(super) mod home;
 pub mod identity;
 mod location;
+pub mod packs;
 mod parsed;
 pub mod recovery;
 pub mod trash;

@@ -49,6 +49,12 @@ pub struct ProtectionReport {
     pub(crate) weaker_blobs: u64,
     /// Blobs that wait for the job `recode`; 10,000 also if there are more.
     pub recode_queued: u64,
+    /// Small blobs that wait for a merged pack.
+    #[serde(default)]
+    pub pack_queued: u64,
+    /// Deleted content that packs still contain, without parity.
+    #[serde(default)]
+    pub pack_garbage_bytes: u64,
     /// The first objects that cannot be read now. Only the root user gets them.
     pub lost_objects: Vec<DamagedPart>,
     /// Facts that an operator should know, and that endanger no data.
@@ -177,7 +183,7 @@ impl ProtectionReport {
         let lowered = lowered_parity(&protection.blobs_by_scheme, store.volumes().parity());
         let remedy =
             volumes.iter().any(|volume| !volume.health.is_usable()).then(|| VOLUME_REMEDY.to_owned());
-        let schemes = protection.blobs_by_scheme.into_iter();
+        let (schemes, packs) = (protection.blobs_by_scheme.into_iter(), store.maintenance().pack_backlog());
         Ok(Self {
             tolerance: data_tolerance.map(|data| data.min(metadata_tolerance)),
             data_tolerance,
@@ -187,6 +193,8 @@ impl ProtectionReport {
             blobs_by_scheme: schemes.map(|(scheme, blobs)| SchemeCount { scheme, blobs }).collect(),
             weaker_blobs: protection.weaker_blobs,
             recode_queued: protection.recode_queued,
+            pack_queued: packs.waiting_blobs,
+            pack_garbage_bytes: packs.garbage_bytes,
             lost_objects: once_by_name(protection.lost_objects),
             notices: notice.into_iter().chain(lowered).chain(remedy).collect(),
         })

@@ -8,7 +8,7 @@
 //! 3. The remaining files of the blob are deleted. It is lost as before, and the restore continues at the next start.
 //! 4. The new files are written from the temporary ones, so the source is no longer needed. A read or the census finds them, also
 //!    without their location.
-//! 5. The location is committed. The repair job removes the blob from its queue.
+//! 5. The location is committed, and the blob leaves its pack. The repair job removes the blob from its queue.
 
 use crate::base::BlobId;
 use crate::local::temporary_id;
@@ -99,6 +99,9 @@ impl BlobRewriter<'_> {
         failpoint!("store::rewrite::before_location");
         if !self.store.is_shared() {
             let mut transaction = Transaction::new();
+            if let Some(place) = self.store.local_volumes.packed(blob).await? {
+                self.store.local_volumes.remove_member(&mut transaction, blob, &place);
+            }
             guard.replace_rows_of_copy(self.store, &mut transaction);
             self.store.try_commit(transaction).await?;
         }

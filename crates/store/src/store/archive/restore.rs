@@ -8,6 +8,7 @@ use super::remote::read_tail;
 use crate::base::BlobId;
 use crate::base::VolumeClass;
 use crate::local::NewBlob;
+use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::Archived;
 use crate::meta::records::ReclaimTask;
@@ -133,6 +134,14 @@ impl<'a> ArchiveQueue<'a> {
             || self.store.guards.uncommitted_blobs.contains(blob)
         {
             return Err(busy(blob));
+        }
+        // Reads would prefer the position that the blob still has in a pack, although that may be lost.
+        if let Some(place) = self.store.local_volumes.packed(blob).await? {
+            let mut transaction = Transaction::new();
+            self.store.local_volumes.remove_member(&mut transaction, blob, &place);
+            if !self.store.try_commit(transaction).await? {
+                return Err(busy(blob));
+            }
         }
         let guard = self.store.blobs().register(blob);
         // An earlier attempt may have left copies. A volume that fails to remove its copy gets no new one.

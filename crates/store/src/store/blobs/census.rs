@@ -6,6 +6,7 @@
 //!
 //! References are read before directories, because the files of a blob exist before a row references it. If a blob is
 //! deleted in between, it may be added to the repair queue without need. The repair job then removes it from the queue.
+//! A pack counts as one blob, in place of its members.
 
 use std::collections::BTreeMap;
 use std::collections::HashMap;
@@ -24,19 +25,12 @@ use crate::local::VolumeMap;
 use crate::local::VolumeSlot;
 use crate::local::files_at;
 use crate::meta::Transaction;
-use crate::meta::keys;
 use crate::meta::records::BlobLocation;
-use crate::meta::records::Empty;
-use crate::meta::records::ReclaimTask;
-use crate::meta::records::RepairTask;
 use crate::store::BlobFiles;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::volume::PartName;
 use crate::volume::VolumeState;
-
-/// Rows read at once.
-const BATCH: usize = 4096;
 
 /// Maximum number of repair rows written in one transaction.
 const ROWS_MAX: usize = 512;
@@ -120,7 +114,7 @@ struct CountedVolume {
 
 /// Rows and files of the blobs in one directory.
 struct CensusDirectory {
-    /// Referenced blobs, in order.
+    /// Blobs whose files rows need, in order.
     blobs: Vec<BlobId>,
     /// Part files on each volume, in order; `None` if the directory could not be read.
     listings: Vec<Option<Vec<PartName>>>,
@@ -413,7 +407,10 @@ impl<'a> BlobMaintenance<'a> {
                     census.moves.extend(moved.map(|location| (*blob, location)));
                 }
                 BlobPlacement::AwaitsRepair | BlobPlacement::Unconfirmed => {}
-                BlobPlacement::Degraded { missing } => repairs.push((*blob, missing)),
+                // The blob may have been deleted or packed since its rows were read.
+                BlobPlacement::Degraded { missing } => {
+                    repairs.extend(self.needs_files(*blob).await?.then_some((*blob, missing)));
+                }
                 BlobPlacement::Misplaced { wrong_volumes } => {
                     misplaced_blobs.push(*blob);
                     for index in wrong_volumes.into_iter().map(usize::from) {
@@ -438,8 +435,8 @@ impl<'a> BlobMaintenance<'a> {
     /// Reads the references, the repair rows, the locations and the directories, in this order.
     async fn read_directory(self, census: &mut Census, shard: u8) -> Result<CensusDirectory, Error> {
         census.counters[usize::from(shard)] = self.store.inspection.blob_counters.read()[usize::from(shard)];
-        let blobs = self.referenced_blobs(shard).await?;
-        census.unreferenced += self.count_unreferenced(shard, &blobs).await?;
+        let (blobs, unreferenced) = self.blobs_with_files(shard).await?;
+        census.unreferenced += unreferenced;
         let queued_repairs = self.queued_repairs(shard).await?;
         let locations = self.locations(shard).await?;
         let list = |volume: &CountedVolume| {
@@ -456,61 +453,6 @@ impl<'a> BlobMaintenance<'a> {
             volume.is_listed &= listing.is_some();
         }
         Ok(CensusDirectory { blobs, listings, locations, queued_repairs })
-    }
-
-    /// Returns the referenced blobs of a shard, in order.
-    async fn referenced_blobs(self, shard: u8) -> Result<Vec<BlobId>, Error> {
-        let mut blobs: Vec<BlobId> = Vec::new();
-        let mut after = None;
-        loop {
-            let rows = self.store.metadata.scan::<Empty>(keys::blobrefs_in(shard), after, BATCH).await?;
-            blobs.extend(rows.iter().filter_map(|(key, _)| keys::blob_of_reference(key)));
-            let Some((last, _)) = rows.into_iter().last() else { break };
-            after = Some(last);
-        }
-        blobs.dedup();
-        Ok(blobs)
-    }
-
-    /// Returns the number of blobs of a shard that wait for their deletion. `referenced` must be in order.
-    async fn count_unreferenced(self, shard: u8, referenced: &[BlobId]) -> Result<u64, Error> {
-        let (prefix, mut count, mut after) = (keys::of_blobs(&keys::reclaims(), &[shard]), 0, None);
-        loop {
-            let rows = self.store.metadata.scan::<ReclaimTask>(prefix.clone(), after, BATCH).await?;
-            count +=
-                rows.iter().filter(|(_, row)| referenced.binary_search(&row.record.blob).is_err()).count()
-                    as u64;
-            let Some((last, _)) = rows.into_iter().last() else { return Ok(count) };
-            after = Some(last);
-        }
-    }
-
-    /// Returns the locations of the blobs in a directory.
-    async fn locations(self, directory: u8) -> Result<HashMap<BlobId, BlobLocation>, Error> {
-        let (mut locations, mut after) = (HashMap::new(), None);
-        loop {
-            let rows =
-                self.store.metadata.scan::<BlobLocation>(keys::locations_in(directory), after, BATCH).await?;
-            after = rows.last().filter(|_| rows.len() == BATCH).map(|(key, _)| key.clone());
-            locations.extend(
-                rows.into_iter().filter_map(|(key, row)| Some((keys::blob_of_system_row(&key)?, row.record))),
-            );
-            if after.is_none() {
-                return Ok(locations);
-            }
-        }
-    }
-
-    /// Returns the blobs of a shard that are in the repair queue, with their number of missing copies.
-    async fn queued_repairs(self, shard: u8) -> Result<HashMap<BlobId, u8>, Error> {
-        let mut missing_copies = HashMap::new();
-        let mut after = None;
-        loop {
-            let rows = self.store.metadata.scan::<RepairTask>(keys::repairs_in(shard), after, BATCH).await?;
-            missing_copies.extend(rows.iter().map(|(_, row)| (row.record.blob, row.record.missing)));
-            let Some((last, _)) = rows.into_iter().last() else { return Ok(missing_copies) };
-            after = Some(last);
-        }
     }
 
     /// Adds blobs to the repair queue, with their number of missing copies.

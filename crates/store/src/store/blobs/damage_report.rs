@@ -6,6 +6,7 @@ use super::suspect_blobs::SuspectBlobs;
 use crate::base::BlobId;
 use crate::meta::Transaction;
 use crate::meta::keys;
+use crate::meta::records::PackedBlob;
 use crate::meta::records::RepairTask;
 use crate::store::BlobStore;
 use crate::store::archive::verify::SuspectArchived;
@@ -35,8 +36,13 @@ impl BlobStore<'_> {
 
 impl DamageReport {
     /// Adds a blob with bad copies to the repair queue. The read continues if this fails, because the scrub finds the copies
-    /// too.
-    pub(super) async fn enqueue_repair(&self, blob: BlobId, bad_copies: usize) {
+    /// too. The files of a packed blob are those of its pack.
+    pub(super) async fn enqueue_repair(&self, mut blob: BlobId, bad_copies: usize) {
+        if self.metadata.local().is_some()
+            && let Ok(Some(place)) = self.metadata.get::<PackedBlob>(&keys::packs::packed(blob)).await
+        {
+            blob = place.record.pack;
+        }
         self.suspect_blobs.insert(blob);
         // Nothing is written if the blob is already in the queue. Otherwise every read of a damaged object would write.
         if let Ok(Some(_)) = self.metadata.get::<RepairTask>(&keys::repair(blob)).await {

@@ -68,8 +68,7 @@ impl BlobMaintenance<'_> {
         for shard in 0..=u8::MAX {
             self.census_shard(&mut census, shard).await?;
             for &blob in &census.doubtful {
-                if read_whole(self.store, blob, &Unthrottled).await.is_err()
-                    && self.is_referenced(blob).await?
+                if read_whole(self.store, blob, &Unthrottled).await.is_err() && self.needs_files(blob).await?
                 {
                     return Ok(Some(blob));
                 }
@@ -106,6 +105,7 @@ impl BlobMaintenance<'_> {
     }
 
     async fn may_be_lost(self, blob: BlobId) -> Result<bool, Error> {
+        let blob = self.store.local_volumes.container_of(blob).await?;
         let is_suspect = self.store.inspection.suspect_blobs.contains(blob);
         // A shared database would get a statement for each part.
         if self.store.is_shared() && !is_suspect {
@@ -115,11 +115,15 @@ impl BlobMaintenance<'_> {
         Ok(row.is_some_and(|row| is_suspect || usize::from(row.record.missing) >= self.store.replicas()))
     }
 
-    /// Returns the objects and uploads that reference these blobs.
+    /// Returns the objects and uploads that reference these blobs, or the first unreadable members of those that are packs.
     #[doc(hidden)]
     pub async fn owners_of(self, blobs: &[BlobId]) -> Result<Vec<DamagedPart>, Error> {
-        let mut owners = Vec::new();
+        let (mut owners, mut contents) = (Vec::new(), Vec::new());
         for blob in blobs {
+            let limit = OWNERS_MAX.saturating_sub(contents.len()).max(1);
+            contents.extend(Box::pin(self.unreadable_in(*blob, limit)).await?);
+        }
+        for blob in &contents {
             for (reference, _) in
                 self.store.metadata.scan::<Empty>(keys::blobrefs(*blob), None, OWNERS_MAX).await?
             {

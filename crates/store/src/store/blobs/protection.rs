@@ -73,7 +73,7 @@ impl BlobMaintenance<'_> {
         let mut codes = Vec::new();
         for (key, row) in rows {
             if let (Some(blob), Some(code)) = (keys::blob_of_system_row(&key), row.record.code)
-                && self.is_referenced(blob).await?
+                && self.needs_files(blob).await?
             {
                 codes.push(code);
             }

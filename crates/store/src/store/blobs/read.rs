@@ -270,7 +270,8 @@ impl<'a> BlobStore<'a> {
             return Ok(Some(archived));
         }
         for blob in segments.iter().filter_map(Segment::blob) {
-            let row = self.store.metadata.get::<RepairTask>(&keys::repair(blob)).await?;
+            let container = self.store.local_volumes.container_of(blob).await?;
+            let row = self.store.metadata.get::<RepairTask>(&keys::repair(container)).await?;
             if row.is_some_and(|row| usize::from(row.record.missing) >= self.store.replicas()) {
                 return Ok(Some(archived));
             }
@@ -539,7 +540,8 @@ impl SegmentStream {
             return Ok(());
         }
         let reason = "no copy was found".to_owned();
-        let opened = self.parts.open_at(id, self.segments.front().map_or(0, |it| it.range.start)).await;
+        let offset = self.segments.front().map_or(0, |it| it.range.start);
+        let opened = self.parts.open_at(id, offset, false).await;
         let part = opened.and_then(|part| part.ok_or(Error::Damaged { blob: id, reason }));
         let bad_copies = match &part {
             Ok(_) => 0,

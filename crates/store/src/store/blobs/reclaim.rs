@@ -16,6 +16,7 @@ use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::Empty;
 use crate::meta::records::EndedUpload;
+use crate::meta::records::PackedBlob;
 use crate::meta::records::ReclaimTask;
 use crate::meta::records::Upload;
 use crate::store::BlobMaintenance;
@@ -27,7 +28,7 @@ use crate::sys::failpoint::failpoint;
 /// A reclaim row whose blob is deleted or still referenced, so that only the row is left to delete.
 struct ProcessedRow {
     transaction: Transaction,
-    /// The blob, if it was deleted.
+    /// The blob, if its files were deleted.
     deleted: Option<BlobId>,
     _lock: BlobLock,
 }
@@ -84,7 +85,8 @@ impl<'a> BlobMaintenance<'a> {
         join_all(commits).await
     }
 
-    /// Deletes the blob of a reclaim row unless a row references it. Returns `None` if this must wait.
+    /// Deletes the files of a blob unless rows need them, and takes a blob without a reference out of its pack. Returns `None`
+    /// if this must wait.
     async fn delete_unreferenced(
         self,
         key: &RowKey,
@@ -99,22 +101,46 @@ impl<'a> BlobMaintenance<'a> {
         }
         // A repair could write a copy after the others are deleted, and that copy would remain.
         let Some(_lock) = self.store.guards.blob_locks.try_lock(blob) else { return Ok(None) };
-        let (mut transaction, mut deleted) = (Transaction::new(), None);
-        if !self.is_referenced(blob).await? {
+        let (volumes, mut transaction) = (&self.store.local_volumes, Transaction::new());
+        let (is_referenced, packed) = (self.is_referenced(blob).await?, volumes.packed(blob).await?);
+        let deletes_files = match &packed {
+            Some(place) => place.record.has_files,
+            None => !is_referenced && volumes.pack(blob).await?.is_none(),
+        };
+        if deletes_files {
+            // Each commit that makes files needless writes this row. If it is unchanged, that commit is acknowledged.
+            if self
+                .store
+                .metadata
+                .get::<ReclaimTask>(key)
+                .await?
+                .is_none_or(|now| now.revision != row.revision)
+            {
+                return Ok(None);
+            }
             failpoint!("store::reclaim::before_unlink");
             self.store.parts.remove(blob).await?;
             failpoint!("store::reclaim::after_unlink");
             // A deleted blob needs no repair.
             transaction.delete(keys::repair(blob));
-            self.store.local_volumes.put_location(&mut transaction, blob, None);
-            deleted = Some(blob);
-        } else if self.store.has_classes() {
+            volumes.put_location(&mut transaction, blob, None);
+            volumes.put_queued(&mut transaction, blob, None);
+        }
+        match packed {
+            Some(place) if !is_referenced => volumes.remove_member(&mut transaction, blob, &place),
+            Some(place) if deletes_files => {
+                transaction.expect_unchanged(keys::packs::packed(blob), Some(place.revision));
+                volumes.put_member(&mut transaction, blob, &PackedBlob { has_files: false, ..place.record });
+            }
+            _ => {}
+        }
+        if is_referenced && self.store.has_classes() {
             // The remaining objects may ask for slower volumes.
             transaction.put_empty(keys::recode(blob));
         }
         transaction.expect(Expect::Revision(key.clone(), row.revision));
         transaction.delete(key.clone());
-        Ok(Some(ProcessedRow { transaction, deleted, _lock }))
+        Ok(Some(ProcessedRow { transaction, deleted: deletes_files.then_some(blob), _lock }))
     }
 
     async fn commit_reclaim(self, processed: Option<ProcessedRow>) -> Result<bool, Error> {
@@ -127,10 +153,10 @@ impl<'a> BlobMaintenance<'a> {
         Ok(true)
     }
 
-    /// Returns whether a row references the blob, or a running upload owns it.
+    /// Returns whether rows need the files of the blob, or a running upload owns it.
     pub(in crate::store) async fn is_in_use(self, blob: BlobId) -> Result<bool, Error> {
         // The uploads must be checked first: an upload owns its blob until the rows that reference it are committed.
-        Ok(self.store.guards.uncommitted_blobs.contains(blob) || self.is_referenced(blob).await?)
+        Ok(self.store.guards.uncommitted_blobs.contains(blob) || self.needs_files(blob).await?)
     }
 
     /// Returns whether a row references the blob.
@@ -164,6 +190,9 @@ impl<'a> BlobMaintenance<'a> {
                 let names = &names[names.partition_point(|name| name.blob < *blob)..];
                 let files = &names[..names.partition_point(|name| name.blob == *blob)];
                 let Some(file) = files.first() else { continue };
+                if volumes.is_pack_file(volume, *file).await && self.adopt_pack(*blob).await? {
+                    continue;
+                }
                 if volumes.written(volume, *file).await?.is_some_and(|written| written < before) {
                     failpoint!("store::sweep::before_unlink");
                     match volumes.remove_orphan(*blob, files).await {

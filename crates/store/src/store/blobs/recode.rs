@@ -12,6 +12,7 @@ use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::keys::ParsedKey;
+use crate::meta::keys::SystemRow;
 use crate::meta::records;
 use crate::meta::records::Empty;
 use crate::meta::records::Layout;
@@ -81,10 +82,7 @@ impl BlobMaintenance<'_> {
             return Ok(RecodeOutcome::Locked);
         };
         let row = self.store.metadata.get::<Empty>(&keys::recode(blob)).await?;
-        let outcome = match self.is_referenced(blob).await? {
-            true => self.store.local_volumes.recode(blob, self.wanted_class(blob).await?, throttle).await,
-            false => Ok(RecodeOutcome::Unchanged),
-        };
+        let outcome = self.convert(blob, throttle).await;
         match outcome {
             Ok(RecodeOutcome::Converted(bytes)) => {
                 self.store.metrics.recoded_blobs.inc();
@@ -97,6 +95,40 @@ impl BlobMaintenance<'_> {
             self.store.delete_row(keys::recode(blob), Some(row.revision)).await?;
         }
         outcome
+    }
+
+    /// Converts a blob that the caller has locked. A small one then waits for a pack.
+    async fn convert<P: Throttle>(self, blob: BlobId, throttle: &P) -> Result<RecodeOutcome, Error> {
+        let volumes = &self.store.local_volumes;
+        if let Some(place) = volumes.packed(blob).await? {
+            return self.recode_member(blob, &place, self.wanted_class(blob).await?).await;
+        }
+        if !self.needs_files(blob).await? {
+            return Ok(RecodeOutcome::Unchanged);
+        }
+        let outcome = volumes.recode(blob, self.wanted_class(blob).await?, throttle).await?;
+        if outcome != RecodeOutcome::LacksVolumes {
+            self.queue_for_pack(blob).await?;
+        }
+        Ok(outcome)
+    }
+
+    /// Returns up to `limit` referenced blobs and packs after `after`, in order.
+    #[doc(hidden)]
+    pub async fn recodable_page(self, after: Option<BlobId>, limit: usize) -> Result<Vec<BlobId>, Error> {
+        let mut blobs = self.referenced_blob_page(after, limit).await?;
+        let rows = self
+            .store
+            .metadata
+            .scan::<Empty>(SystemRow::Pack.row(), after.map(keys::packs::pack), limit)
+            .await?;
+        // Beyond the last referenced blob of this page, there may be others before the next pack.
+        let (last, packs) =
+            (blobs.last().copied(), rows.iter().filter_map(|(key, _)| keys::blob_of_system_row(key)));
+        blobs.extend(packs.filter(|pack| last.is_none_or(|last| *pack < last)));
+        blobs.sort_unstable();
+        blobs.truncate(limit);
+        Ok(blobs)
     }
 
     /// Makes the rebalance job count all files again.

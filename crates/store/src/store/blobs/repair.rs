@@ -51,7 +51,7 @@ impl<'a> BlobMaintenance<'a> {
             return Ok(RepairSummary::unchanged(RepairOutcome::Locked));
         };
         let row = self.store.metadata.get::<RepairTask>(&keys::repair(blob)).await?;
-        if !self.is_referenced(blob).await? {
+        if !self.needs_files(blob).await? {
             self.update_repair_row(blob, row.as_ref(), None).await?;
             return Ok(RepairSummary::unchanged(RepairOutcome::Unreferenced));
         }
@@ -67,6 +67,9 @@ impl<'a> BlobMaintenance<'a> {
             (repaired.summary, repaired.summary.outcome, self.store.replicas());
         if outcome == RepairOutcome::Lost && queued < replicas {
             tracing::error!(%blob, "the volumes that answer have too few good copies or shards of it");
+        }
+        if outcome == RepairOutcome::Lost {
+            self.mark_pack_damaged(blob).await?;
         }
         if repaired.needs_recode {
             self.enqueue_recode(blob).await?;

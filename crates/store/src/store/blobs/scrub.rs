@@ -96,7 +96,7 @@ impl<'a> BlobMaintenance<'a> {
 
     /// Adds a blob with a damaged copy to the repair queue. Copies of blobs that no row references are skipped.
     async fn report_bad_copy(self, volume: VolumeId, blob: BlobId, why: &str) -> Result<ScrubResult, Error> {
-        if self.store.guards.uncommitted_blobs.contains(blob) || !self.is_referenced(blob).await? {
+        if self.store.guards.uncommitted_blobs.contains(blob) || !self.needs_files(blob).await? {
             return Ok(ScrubResult::Skipped);
         }
         tracing::warn!(%blob, %volume, why, "the scrub found a bad copy");

@@ -8,6 +8,8 @@
 //!                      at the end: tail (rest of the payload, block table, owner, footer), sync, directory sync
 //! ```
 //!
+//! With a parity, a body that fits into one buffer can share these syncs with others ([`super::packs::batch`]).
+//!
 //! If the object is encrypted, each buffer is encrypted in place between these two steps. So digests cover the bytes that
 //! the client sent, and block checksums cover the bytes that are written. Other bodies can be compressed
 //! instead ([`super::upload_compression`]).
@@ -22,10 +24,8 @@ use std::time::Duration;
 use std::time::Instant;
 
 use bytes::Bytes;
-use bytes::BytesMut;
 
 use super::byte_source::Received;
-use super::byte_source::next_chunk;
 use super::byte_source::receive;
 use super::digest::BodyHasher;
 use super::encryption::Cipher;
@@ -33,11 +33,13 @@ use super::encryption::UploadEncryption;
 use super::frame_encoder::PIECE_UNIT_BYTES;
 use super::hashers::PendingDigests;
 use super::hashers::UploadGuard;
+use super::stage_inline::FirstChunks;
 use super::uncommitted_blobs::BlobGuard;
 use super::upload_compression::UploadCompression;
 use crate::base::BlobId;
 use crate::base::Md5Digest;
 use crate::crypto::Sealing;
+use crate::local::NewBlob;
 use crate::meta::records::BlobOwner;
 use crate::resources::upload_buffers::Buffer;
 use crate::resources::upload_buffers::SharedBuffer;
@@ -61,10 +63,6 @@ use crate::volume::Tail;
 /// Time that a buffer can take to fill up while other uploads wait for one. A client that sends 1 MiB/s fills a buffer in
 /// half a second.
 const FILL_MAX: Duration = Duration::from_secs(1);
-
-/// Minimum size of an inline body that is hashed on the digest threads, in parallel with other bodies. For smaller bodies,
-/// the change of thread costs more than this saves.
-const PARALLEL_HASH_MIN_BYTES: usize = 16 << 10;
 
 /// Properties of a body that are known before it arrives.
 pub struct StageOptions {
@@ -178,88 +176,15 @@ impl<'a> BlobStore<'a> {
         let guard = self.register_new(options.owner.bucket).await?;
         let compression = UploadCompression::for_body(self.store, &options, source.length()).await?;
         let new = self.store.new_blob(source.length(), &options.owner.storage_class);
-        let sink = match compression.is_some() {
+        let batched = self.may_batch(&new).then_some(new);
+        let sink = match compression.is_some() || batched.is_some() {
             true => None,
             false => Some(self.store.parts.create_with(guard.id(), new).await?),
         };
-        let upload = Upload::new(self.store, (guard, sink), compression, buffer, hasher);
+        let mut upload = Upload::new(self.store, (guard, sink), compression, buffer, hasher);
+        upload.batched = batched;
         upload.run(chunks, source, options).await
     }
-
-    /// Reads a body until it ends or is longer than the inline limit. Reads nothing of a body that is known to be longer, so an upload
-    /// that waits for a buffer needs no memory.
-    async fn read_first_chunks(
-        self,
-        source: &mut dyn ByteSource,
-        max_bytes: u64,
-        limit: usize,
-    ) -> Result<FirstChunks, StageError> {
-        let mut chunks: Vec<Bytes> = Vec::new();
-        if source.length().is_some_and(|length| length > limit as u64) {
-            return Ok(FirstChunks::Partial(chunks));
-        }
-        let mut length = 0;
-        while let Some(chunk) = next_chunk(source).await {
-            let chunk = chunk?;
-            length += chunk.len();
-            if length as u64 > max_bytes {
-                return Err(StageError::TooLarge { max_bytes });
-            }
-            chunks.push(chunk);
-            if length > limit {
-                return Ok(FirstChunks::Partial(chunks));
-            }
-        }
-        Ok(FirstChunks::Complete(concat(chunks, length)))
-    }
-
-    async fn stage_inline(
-        self,
-        body: Bytes,
-        mut hasher: BodyHasher,
-        expected_digests: &ExpectedDigests,
-        cipher: Option<Cipher>,
-    ) -> Result<Staged, StageError> {
-        if body.len() < PARALLEL_HASH_MIN_BYTES {
-            hasher.update_inline(&body);
-        } else {
-            hasher = *self.store.transfers.hashers.start(Box::new(hasher), body.clone())?.finish().await?;
-        }
-        let (mut digests, _) = hasher.verify(expected_digests)?;
-        let size = body.len() as u64;
-        if let Some(cipher) = &cipher {
-            digests.md5 = cipher.etag(digests.md5);
-        }
-        let staged = match (body.is_empty(), cipher) {
-            (true, _) => StagedBody::Empty,
-            (false, None) => StagedBody::Inline(self.store.new_inline_id(), body),
-            (false, Some(cipher)) => StagedBody::Inline(
-                self.store.new_inline_id(),
-                cipher.encrypt_inline(&body, self.store.entropy.as_ref()),
-            ),
-        };
-        Ok(Staged { size, digests, body: staged })
-    }
-}
-
-/// Beginning of a body.
-enum FirstChunks {
-    /// The complete body, which is not longer than the inline limit.
-    Complete(Bytes),
-    /// The first chunks of a longer body.
-    Partial(Vec<Bytes>),
-}
-
-/// Joins the chunks of a body. A single chunk is not copied.
-fn concat(mut chunks: Vec<Bytes>, length: usize) -> Bytes {
-    if chunks.len() <= 1 {
-        return chunks.pop().unwrap_or_default();
-    }
-    let mut body = BytesMut::with_capacity(length);
-    for chunk in chunks {
-        body.extend_from_slice(&chunk);
-    }
-    body.freeze()
 }
 
 /// Upload of a body to the volumes.
@@ -270,6 +195,8 @@ pub(super) struct Upload<'a> {
     writes: Option<Writes>,
     /// `None` until an upload with compression has its first stored bytes.
     pub(super) sink: Option<Sink>,
+    /// Set if the blob may join a batch. It gets a sink only if it must write before its end.
+    pub(super) batched: Option<NewBlob>,
     pub(super) hasher: HasherState,
     _hashing: UploadGuard,
     /// Encryption of the body, if it is encrypted. It is in a box because its keys are large and most bodies have none.
@@ -307,6 +234,7 @@ impl<'a> Upload<'a> {
             guard,
             writes: None,
             sink,
+            batched: None,
             hasher: HasherState::Idle(Box::new(hasher)),
             _hashing: store.transfers.hashers.enter(),
             encryption: None,
@@ -479,6 +407,9 @@ impl<'a> Upload<'a> {
     pub(super) async fn write_stored(&mut self, buffer: SharedBuffer) -> Result<(), Error> {
         self.finish_writes().await?;
         self.store.engines().keep_reserved(&mut self.guard).await?;
+        if let Some(new) = self.batched.filter(|_| self.sink.is_none()) {
+            self.sink = Some(Box::pin(self.store.parts.create_with(self.guard.id(), new)).await?);
+        }
         let length = buffer.len() as u64;
         self.writes = Some(self.sink.as_mut().ok_or_else(no_sink)?.write(buffer, self.offset));
         self.offset += length;
@@ -534,7 +465,10 @@ impl<'a> Upload<'a> {
         }
         owner.checksum = Some(digests.checksum.clone());
         let tail = self.tail(last_buffer.as_ref(), (size, blocks), digests.md5, &owner);
-        let blob = self.store.blobs().finish(self.guard, self.sink.ok_or_else(no_sink)?, tail).await?;
+        let blob = match (self.sink, self.batched) {
+            (None, Some(new)) => Box::pin(self.store.blobs().finish_in_batch(self.guard, new, tail)).await?,
+            (sink, _) => self.store.blobs().finish(self.guard, sink.ok_or_else(no_sink)?, tail).await?,
+        };
         failpoint!("store::stage::landed");
         Ok(Staged { size, digests, body: StagedBody::Blob(blob) })
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
+use super::packs::batch::BatchMember;
 use super::redundancy::BlobCounters;
 use crate::base::BlobId;
 use crate::base::BucketId;
@@ -54,12 +55,22 @@ pub(crate) struct BlobGuard {
     /// Code of the shards; `None` for copies.
     code: Option<ErasureCode>,
     written: Written,
+    packing: GuardPacking,
     parts: Arc<PartEngine>,
     uncommitted_blobs: Arc<UncommittedBlobs>,
     counters: Arc<BlobCounters>,
     /// Right to create the blob, in shared mode.
     reservation: Option<Reservation>,
     drop_action: DropAction,
+}
+
+/// The relation of a new blob to packs.
+enum GuardPacking {
+    Never,
+    /// Its files, which have this length, wait for a pack.
+    Queued(u64),
+    /// It is in a pack, and has no files.
+    Member(Box<BatchMember>),
 }
 
 /// Effect of dropping a [`BlobGuard`] on its blob.
@@ -86,8 +97,34 @@ impl BlobGuard {
         self.written.location.is_some()
     }
 
+    /// Returns whether no copy or shard is missing.
+    pub(super) const fn has_all_files(&self) -> bool {
+        self.written.missing == 0
+    }
+
+    /// Records the code of the files before they are complete, so that the guard can delete them.
+    pub(super) const fn set_code(&mut self, code: Option<ErasureCode>) {
+        self.code = code;
+    }
+
+    /// Records the files when they are durable.
+    pub(super) fn set_written(&mut self, written: Written) {
+        self.written = written;
+    }
+
+    /// Records that a durable pack contains the blob.
+    pub(super) fn in_batch(mut self, member: BatchMember) -> Self {
+        self.packing = GuardPacking::Member(Box::new(member));
+        self
+    }
+
     /// Adds the rows about the files of the blob to the transaction that references it.
     pub(in crate::store) fn add_rows(&self, store: &Store, transaction: &mut Transaction) {
+        match &self.packing {
+            GuardPacking::Never => {}
+            GuardPacking::Queued(bytes) => store.local_volumes.put_queued(transaction, self.id, Some(*bytes)),
+            GuardPacking::Member(member) => member.add_rows(store, transaction, self.id),
+        }
         let Written { missing, location, is_narrow } = &self.written;
         if *missing > 0 {
             store.outbox().enqueue_repair(transaction, self.id, *missing);
@@ -110,14 +147,30 @@ impl BlobGuard {
 
     /// Keeps the blob, because a committed row references it.
     pub(in crate::store) fn keep(mut self) {
-        self.counters.count_created(self.id);
+        self.record_commit();
+    }
+
+    fn record_commit(&mut self) {
+        match &self.packing {
+            GuardPacking::Member(member) => member.pack_guard().record_commit(),
+            // Each member of a pack reports its commit.
+            _ if self.drop_action == DropAction::Keep => {}
+            _ => self.counters.count_created(self.id),
+        }
         self.drop_action = DropAction::Keep;
     }
 
     /// Keeps the blob until the next start, because the outcome of the commit that references it is unknown.
     pub(in crate::store) fn leave(mut self) {
+        self.record_unknown_commit();
+    }
+
+    fn record_unknown_commit(&mut self) {
+        if let GuardPacking::Member(member) = &self.packing {
+            member.pack_guard().record_unknown_commit();
+        }
         // The next attempt to copy a blob begins after later commits, when the outcome is known.
-        if self.drop_action != DropAction::LeaveToSweep {
+        if self.drop_action == DropAction::Delete {
             self.drop_action = DropAction::LeaveToRestart;
         }
     }
@@ -125,7 +178,7 @@ impl BlobGuard {
 
 impl Drop for BlobGuard {
     fn drop(&mut self) {
-        if self.drop_action == DropAction::Delete {
+        if self.drop_action == DropAction::Delete && !matches!(self.packing, GuardPacking::Member(_)) {
             self.parts.remove_later(self.id, self.code);
         }
         if self.drop_action != DropAction::LeaveToRestart {
@@ -142,6 +195,7 @@ impl<'a> BlobStore<'a> {
             id,
             code: None,
             written: Written::default(),
+            packing: GuardPacking::Never,
             parts: Arc::clone(&self.store.parts),
             uncommitted_blobs: Arc::clone(&self.store.guards.uncommitted_blobs),
             counters: Arc::clone(&self.store.inspection.blob_counters),
@@ -174,6 +228,9 @@ impl<'a> BlobStore<'a> {
         sink: Sink,
         tail: Tail,
     ) -> Result<BlobGuard, Error> {
+        if self.store.local_volumes.belongs_in_pack(tail.footer().length) {
+            guard.packing = GuardPacking::Queued(tail.footer().file_bytes());
+        }
         guard.code = sink.code();
         guard.written = sink.finish(tail).await?;
         Ok(guard)

@@ -223,7 +223,9 @@ impl Upload<'_> {
                 Some(buffer) => compression.add(upload, buffer).await?,
                 None => None,
             };
-            compression.create_sink(upload).await?;
+            if upload.batched.is_none() {
+                compression.create_sink(upload).await?;
+            }
             Ok(unchanged.or_else(|| compression.output.take().map(Buffer::share)))
         })
     }

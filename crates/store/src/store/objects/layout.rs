@@ -191,6 +191,11 @@ impl<'a> Outbox<'a> {
         owner: &RowKey,
     ) {
         transaction.delete(keys::blobref(blob, owner));
+        self.enqueue_reclaim(transaction, blob);
+    }
+
+    /// Has the reclaim job delete the files of a blob, unless rows still need them.
+    pub(in crate::store) fn enqueue_reclaim(self, transaction: &mut Transaction, blob: BlobId) {
         transaction.put(keys::reclaim(blob), &ReclaimTask { blob, at: self.store.clock.now() });
     }
 

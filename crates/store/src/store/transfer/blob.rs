@@ -8,6 +8,7 @@ use serde::Deserialize;
 use serde::Serialize;
 
 use crate::base::BlobId;
+use crate::base::VolumeClass;
 use crate::local::NewBlob;
 use crate::meta::Transaction;
 use crate::meta::keys;
@@ -105,13 +106,23 @@ impl<'a> SliceReader<'a> {
 impl BlobWriter {
     /// Creates the files of a blob that no row references.
     pub(crate) async fn create(store: &Store, blob: BlobId, tail: PartTail) -> Result<Self, Error> {
+        let class = BlobOwner::decode(tail.blob_owner()).map(|owner| owner.storage_class).unwrap_or_default();
+        Self::create_in(store, blob, tail, store.volume_class(&class)).await
+    }
+
+    /// The same on the volumes of a class.
+    pub(in crate::store) async fn create_in(
+        store: &Store,
+        blob: BlobId,
+        tail: PartTail,
+        class: VolumeClass,
+    ) -> Result<Self, Error> {
         let guard = store.blobs().register_copy(blob);
         // An earlier attempt may have left files.
         if let Err(error) = store.parts.remove(blob).await {
             tracing::debug!(%blob, %error, "cannot remove an old copy");
         }
-        let class = BlobOwner::decode(tail.blob_owner()).map(|owner| owner.storage_class).unwrap_or_default();
-        let sink = store.parts.create_with(blob, NewBlob::copy_of(&tail, store.volume_class(&class))).await?;
+        let sink = store.parts.create_with(blob, NewBlob::copy_of(&tail, class)).await?;
         Ok(Self { guard, sink, tail, sums: BlockSums::new(), written: 0, rest: Bytes::new() })
     }
 

@@ -26,6 +26,11 @@ system_rows! {
     LastChange          "changed/"                 LastChange        EachDatabase Nothing Local   Local   Local   Stays  No    [];
     Charge              "charge/"                  QuotaCharge       Bucket       Nothing Copied  Copied  Rebuilt Stays  No    [];
     Location            "location/"                BlobLocation      Deployment   Nothing Local   Local   Local   Stays  No    [];
+    Packed              "packed/"                  PackedBlob        Deployment   Nothing Local   Local   Local   Stays  No    [];
+    PackMember          "pack-member/"             Empty             Deployment   Nothing Local   Local   Local   Stays  No    [];
+    Pack                "pack/"                    Pack              Deployment   Nothing Local   Local   Local   Stays  No    [];
+    PackQueue           "pack-queue/"              MemberLength      Deployment   Nothing Local   Local   Local   Stays  No    [];
+    PackGarbage         "pack-garbage/"            MemberLength      Deployment   Nothing Local   Local   Local   Stays  No    [];
     FolderMark          "sync/mark/"               Empty             EachDatabase Nothing Local   Local   Local   Stays  No    [];
     SharedPath          "shared-path/"             SharedPath        Bucket       Nothing Copied  Copied  Copied  Stays  No    ["share/*/" "identity:ShareLink"];
 

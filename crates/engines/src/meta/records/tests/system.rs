@@ -38,6 +38,26 @@ fn cursors_and_jobs() {
 }
 
 #[test]
+fn packs() {
+    let pack = crate::base::BlobId::from_bytes([0xd1; 16]);
+    let place = PackedBlob {
+        pack,
+        offset: 300,
+        payload_bytes: 4,
+        tail_bytes: 5,
+        is_compressed: true,
+        has_files: false,
+    };
+    assert_row(&place, 1, &format!("{}ac 02 04 05 01 00", "d1 ".repeat(16)));
+    let garbage_since = Some(Timestamp::from_millis(9));
+    for (state, number) in [(PackState::Batch, "00"), (PackState::Merged, "01"), (PackState::Damaged, "02")] {
+        let pack = Pack { state, bytes: 300, live_bytes: 4, live_members: 5, garbage_since };
+        assert_row(&pack, 1, &format!("{number} ac 02 04 05 01 09"));
+    }
+    assert_row(&MemberLength(300), 1, "ac 02");
+}
+
+#[test]
 fn event_targets() {
     assert_row(&AddedEventTarget { url: vec![0xd1, 0xd2] }, 1, "02 d1 d2");
     let delivery = EventDelivery {

@@ -43,8 +43,12 @@ async fn a_volume_without_room_for_an_estimated_length_gets_no_shard() {
     let reserve = crate::volume::reserve_bytes(ward.fixture.volumes[5].space().unwrap().total_bytes);
     ward.break_volume(5, On::Everything, Fault::Room(reserve + (8 << 20)));
     for (number, estimate, data) in [(1, 16 << 20, 4), (2, 64 << 20, 3)] {
-        let new =
-            NewBlob { content_length: Some(1 << 30), stored: StoredLength::About(estimate), class: None };
+        let new = NewBlob {
+            content_length: Some(1 << 30),
+            stored: StoredLength::About(estimate),
+            class: None,
+            may_use_reserve: false,
+        };
         let sink =
             ward.fixture.store.local_volumes.create(BlobId::from_bytes([number; 16]), new).await.unwrap();
         assert_eq!(sink.code().unwrap().data, data);

@@ -1,0 +1,366 @@
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "tests, which also damage files")]
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::path::Path;
+
+use futures_util::future::join_all;
+
+use super::*;
+use crate::base::VolumeClass;
+use crate::base::VolumeLabel;
+use crate::base::VolumeRole;
+use crate::jobs::Command;
+use crate::jobs::RebalanceJob;
+use crate::jobs::RecodeJob;
+use crate::jobs::RepairJob;
+use crate::jobs::fixture::steps_until_idle;
+use crate::jobs::fixture::until_idle;
+use crate::meta::keys::SystemRow;
+use crate::meta::records::Empty;
+use crate::store::Bucket;
+use crate::store::ChangeOrigin;
+use crate::store::PackBacklog;
+use crate::store::fixture::Fixture;
+use crate::store::fixture::body;
+use crate::store::fixture::drain;
+use crate::store::fixture::name;
+use crate::store::fixture::text;
+use crate::sys::clock::SystemClock;
+use crate::sys::disk::SimDisk;
+use crate::volume::reserve_bytes;
+
+const COUNT: u64 = 24;
+const LENGTH: usize = 100_000;
+
+struct PackedStore {
+    fixture: Fixture,
+    bucket: Arc<Bucket>,
+}
+
+async fn start(job: &mut dyn Job) {
+    let control = JobControl::new(job.name(), 0, Arc::default(), Arc::new(SystemClock));
+    control.command(Command::Start);
+    steps_until_idle(job, &control).await;
+}
+
+impl PackedStore {
+    async fn on(fixture: Fixture) -> Self {
+        Self { bucket: fixture.bucket("bucket").await, fixture }
+    }
+
+    /// Returns six volumes with a parity of 2, and one pack of all objects.
+    async fn filled() -> Self {
+        let store = Self::on(Fixture::new(6, 3).coded(2)).await;
+        store.put(0..COUNT).await;
+        store.pack_all().await;
+        assert_eq!(store.fixture.widths(), [(4, 6)]);
+        store
+    }
+
+    fn store(&self) -> Arc<Store> {
+        Arc::clone(&self.fixture.store)
+    }
+
+    async fn put(&self, numbers: Range<u64>) {
+        for number in numbers {
+            self.fixture.put(&self.bucket, &number.to_string(), &body(number, LENGTH)).await;
+        }
+    }
+
+    async fn delete(&self, numbers: Range<u64>) {
+        for number in numbers {
+            assert!(self.fixture.delete(&self.bucket, &number.to_string()).await);
+        }
+        self.fixture.reclaim_all().await;
+    }
+
+    /// Returns the numbers of the objects that cannot be read.
+    async fn unreadable(&self, numbers: Range<u64>) -> Vec<u64> {
+        let mut unreadable = Vec::new();
+        for number in numbers {
+            let object = self.fixture.object(&self.bucket, &number.to_string()).await.unwrap();
+            match self.fixture.read(&object, 0..LENGTH as u64).await {
+                Ok(bytes) => assert!(bytes == body(number, LENGTH), "object {number} has other bytes"),
+                Err(_) => unreadable.push(number),
+            }
+        }
+        unreadable
+    }
+
+    /// Runs the job as an operator starts it.
+    async fn pack_all(&self) {
+        start(&mut PackJob::new(self.store())).await;
+        self.fixture.reclaim_all().await;
+    }
+
+    /// Runs the job as it runs by itself.
+    async fn pack_due(&self) {
+        until_idle(&mut PackJob::new(self.store())).await;
+        self.fixture.reclaim_all().await;
+    }
+
+    async fn repair(&self) {
+        until_idle(&mut RebalanceJob::new(self.store(), Arc::new(SystemClock))).await;
+        until_idle(&mut RepairJob::new(self.store())).await;
+    }
+
+    fn blobs(&self) -> BTreeSet<BlobId> {
+        self.fixture.part_files().into_iter().map(|(_, name, _)| name.blob).collect()
+    }
+
+    fn rows(&self, kind: SystemRow) -> usize {
+        self.fixture.meta.scan::<Empty>(&kind.row(), None, 10_000).unwrap().len()
+    }
+
+    async fn lost_keys(&self) -> BTreeSet<u64> {
+        let maintenance = self.fixture.store.maintenance();
+        let protection = maintenance.protection(&maintenance.redundancy().await.unwrap()).await.unwrap();
+        protection.lost_objects.iter().map(|object| object.key.parse().unwrap()).collect()
+    }
+}
+
+fn flip(path: &Path, at: usize) {
+    let mut bytes = std::fs::read(path).unwrap();
+    bytes[at] ^= 1;
+    std::fs::write(path, bytes).unwrap();
+}
+
+#[tokio::test]
+async fn small_objects_take_the_space_of_large_ones() {
+    let store = PackedStore::filled().await;
+    assert!(store.fixture.stored_bytes() < COUNT as usize * LENGTH * 16 / 10);
+    let store = PackedStore { fixture: store.fixture.reopen(), ..store };
+    assert!(store.unreadable(0..COUNT).await.is_empty(), "also without a parity");
+    let object = store.fixture.object(&store.bucket, "7").await.unwrap();
+    for range in [0..1, 65_535..65_537, 99_999..100_000] {
+        let expected = &body(7, LENGTH)[range.start as usize..range.end as usize];
+        assert_eq!(store.fixture.read(&object, range).await.unwrap(), expected);
+    }
+    assert_eq!(store.fixture.sweep_all().await, 0);
+}
+
+#[tokio::test]
+async fn concurrent_uploads_share_their_files_and_survive_an_abandoned_one() {
+    let store = PackedStore::on(Fixture::new(6, 3).coded(2)).await;
+    let mut staged =
+        join_all((0..9).map(async |number| store.fixture.stage(&body(number, LENGTH)).await)).await;
+    assert!(store.blobs().len() < 9, "{} blobs", store.blobs().len());
+    drop(staged.pop());
+    store.pack_all().await;
+    assert_eq!(store.fixture.sweep_all().await, 0, "no member is committed yet");
+    for (number, staged) in staged.into_iter().enumerate() {
+        let (objects, key) = (store.fixture.store.objects(), name(&number.to_string()));
+        objects
+            .put_object(&store.bucket, &key, Default::default(), staged, crate::store::fixture::always)
+            .await
+            .unwrap();
+        store.pack_all().await;
+    }
+    assert!(store.unreadable(0..8).await.is_empty());
+    assert_eq!((store.blobs().len(), store.fixture.files_with(&body(8, LENGTH)[..999])), (1, 0));
+}
+
+#[tokio::test]
+async fn compressed_members_are_read_through_their_frames() {
+    let fixture = Fixture::new(6, 3).coded(2);
+    let compressing = Arc::into_inner(fixture.store).unwrap().with_compression(true);
+    let store = PackedStore::on(Fixture { store: Arc::new(compressing), ..fixture }).await;
+    let content = |number: usize| text(number as u64, [300_000, 2_000_000][number % 2]);
+    join_all(
+        (0..6).map(async |number| {
+            store.fixture.put(&store.bucket, &number.to_string(), &content(number)).await
+        }),
+    )
+    .await;
+    for _ in 0..2 {
+        for number in 0..6 {
+            assert!(store.fixture.get(&store.bucket, &number.to_string()).await.unwrap() == content(number));
+        }
+        store.pack_all().await;
+    }
+    assert_eq!(store.rows(SystemRow::Packed), 6);
+}
+
+#[tokio::test]
+async fn space_returns_when_a_quarter_is_deleted_and_nothing_is_left_at_the_end() {
+    let store = PackedStore::filled().await;
+    let (pack, bytes) = (store.blobs(), store.fixture.stored_bytes());
+    store.delete(0..5).await;
+    store.pack_due().await;
+    let PackBacklog { waiting_blobs, garbage_bytes } = store.fixture.store.maintenance().pack_backlog();
+    assert_eq!((store.blobs(), waiting_blobs, garbage_bytes / LENGTH as u64), (pack, 0, 5));
+    store.delete(5..12).await;
+    store.pack_due().await;
+    assert!(store.fixture.stored_bytes() < bytes * 6 / 10 && store.unreadable(12..COUNT).await.is_empty());
+    store.delete(12..COUNT).await;
+    store.pack_due().await;
+    assert!(store.blobs().is_empty());
+    for kind in [
+        SystemRow::Pack,
+        SystemRow::Packed,
+        SystemRow::PackMember,
+        SystemRow::PackGarbage,
+        SystemRow::PackQueue,
+        SystemRow::Location,
+    ] {
+        assert_eq!(store.rows(kind), 0, "{kind:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_started_pass_erases_all_deleted_content() {
+    let store = PackedStore::filled().await;
+    store.delete(3..4).await;
+    let traces =
+        || body(3, LENGTH).chunks(10_000).map(|chunk| store.fixture.files_with(&chunk[..99])).sum::<usize>();
+    assert!(traces() > 0);
+    store.pack_all().await;
+    assert_eq!(traces(), 0);
+}
+
+#[tokio::test]
+async fn space_returns_on_a_full_disk() {
+    let (disk, settings) = (SimDisk::default(), crate::store::fixture::settings(3));
+    let fixture = Fixture::open_on(tempfile::tempdir().unwrap(), Arc::new(disk.clone()), 6, settings);
+    let store = PackedStore::on(fixture.coded(2)).await;
+    store.put(0..COUNT).await;
+    store.pack_all().await;
+    let full = store.blobs();
+    disk.set_available(reserve_bytes(1 << 40) - 1);
+    store.delete(0..12).await;
+    store.pack_due().await;
+    assert!(store.blobs().is_disjoint(&full) && store.unreadable(12..COUNT).await.is_empty());
+}
+
+#[tokio::test]
+async fn a_download_follows_its_object_into_another_pack() {
+    let store = PackedStore::filled().await;
+    store.fixture.put(&store.bucket, "long", &body(1, 1_000_000)).await;
+    store.pack_all().await;
+    let object = store.fixture.object(&store.bucket, "long").await.unwrap();
+    store.delete(0..1).await;
+    store.put(0..1).await;
+    store.pack_all().await;
+    let mut reader = store.fixture.store.blobs().open(&object, 0..1_000_000).await.unwrap();
+    let first = std::future::poll_fn(|context| reader.poll_next(context)).await.unwrap().unwrap();
+    let before = store.blobs();
+    store.delete(0..COUNT).await;
+    start(&mut PackJob::new(store.store())).await;
+    store.fixture.reclaim_all().await;
+    assert!(store.blobs().is_disjoint(&before));
+    assert!([&first[..], &drain(&mut reader).await.unwrap()].concat() == body(1, 1_000_000));
+    assert!(store.fixture.repairs().is_empty());
+}
+
+#[tokio::test]
+async fn a_pack_is_read_and_repaired_after_the_loss_of_any_two_shards() {
+    let store = PackedStore::filled().await;
+    for (one, other) in (0..6).flat_map(|one| (0..one).map(move |other| (one, other))) {
+        let files = store.fixture.part_files();
+        [one, other].iter().for_each(|index| std::fs::remove_file(&files[*index].2).unwrap());
+        assert!(store.unreadable(0..COUNT).await.is_empty());
+        store.repair().await;
+        assert_eq!((store.fixture.widths(), store.fixture.repairs().len()), (vec![(4, 6)], 0));
+    }
+}
+
+#[tokio::test]
+async fn damage_beyond_the_parity_costs_only_the_members_in_those_blocks() {
+    let store = PackedStore::filled().await;
+    let files = store.fixture.part_files();
+    [0, 4, 5].iter().for_each(|index| flip(&files[*index].2, 7));
+    let unreadable = store.unreadable(0..COUNT).await;
+    assert_eq!(unreadable.len(), 1);
+    store.repair().await;
+    assert_eq!(store.lost_keys().await, BTreeSet::from([unreadable[0]]), "before the others have moved");
+    store.pack_due().await;
+    assert_eq!(store.unreadable(0..COUNT).await, unreadable);
+    assert_eq!(store.lost_keys().await, BTreeSet::from([unreadable[0]]));
+    store.delete(unreadable[0]..unreadable[0] + 1).await;
+    store.pack_due().await;
+    assert_eq!((store.blobs().len(), store.fixture.repairs().len()), (1, 0));
+}
+
+#[tokio::test]
+async fn outdated_metadata_finds_its_blobs_in_newer_packs() {
+    let copy = |from: &Path, to: &Path| {
+        assert!(std::process::Command::new("cp").arg("-a").args([from, to]).status().unwrap().success());
+    };
+    let store = PackedStore::filled().await;
+    store.put(COUNT..COUNT + 2).await;
+    let PackedStore { fixture: Fixture { store, volumes, meta, directory, .. }, bucket } = store;
+    let (current, outdated) = (directory.path().join("disk0/meta"), directory.path().join("outdated"));
+    drop((store, volumes, meta));
+    copy(&current, &outdated);
+
+    let store = PackedStore { fixture: Fixture::open(directory, 6, 3).coded(2), bucket };
+    store.delete(0..1).await;
+    store.pack_all().await;
+    let PackedStore { fixture: Fixture { store, volumes, meta, directory, .. }, bucket } = store;
+    drop((store, volumes, meta));
+    std::fs::remove_dir_all(&current).unwrap();
+    copy(&outdated, &current);
+
+    let store = PackedStore { fixture: Fixture::open(directory, 6, 3).coded(2), bucket };
+    assert_eq!(store.unreadable(0..COUNT + 2).await.len() as u64, COUNT + 2);
+    assert_eq!(store.fixture.sweep_all().await, 0);
+    assert_eq!(store.unreadable(0..COUNT + 2).await, [0], "only the object that was deleted later");
+    store.fixture.reclaim_all().await;
+    store.repair().await;
+    assert_eq!(store.lost_keys().await, BTreeSet::from([0]));
+}
+
+#[tokio::test]
+async fn a_recoding_packs_stored_objects_and_changes_the_code_of_packs() {
+    let store = PackedStore::on(Fixture::new(6, 3)).await;
+    store.put(0..COUNT).await;
+    let store = PackedStore { fixture: store.fixture.reopen().coded(2), ..store };
+    store.pack_all().await;
+    assert_eq!(store.fixture.widths(), [(1, 3 * COUNT as usize)], "a start alone rewrites nothing");
+    start(&mut RecodeJob::new(store.store())).await;
+    store.pack_all().await;
+    assert_eq!(store.fixture.widths(), [(4, 6)]);
+    let store = PackedStore { fixture: Fixture { replicas: 4, ..store.fixture }.reopen().coded(3), ..store };
+    start(&mut RecodeJob::new(store.store())).await;
+    assert_eq!(store.fixture.widths(), [(3, 6)]);
+    assert!(store.unreadable(0..COUNT).await.is_empty());
+}
+
+#[tokio::test]
+async fn a_drain_moves_packs_and_a_transition_moves_a_member() {
+    let store = PackedStore::on(Fixture::new(9, 3).coded(2)).await;
+    let (fixture, hdd) =
+        (&store.fixture, VolumeLabel { role: VolumeRole::Data, class: Some(VolumeClass::Hdd) });
+    fixture
+        .store
+        .volumes()
+        .set_labels(fixture.volumes[5..].iter().map(|volume| (volume.id(), hdd)).collect())
+        .await
+        .unwrap();
+    store.put(0..COUNT).await;
+    store.pack_all().await;
+    let mut object = fixture.object(&store.bucket, "3").await.unwrap();
+    object.record.head.storage_class = "STANDARD_IA".to_owned();
+    assert!(
+        fixture
+            .store
+            .objects()
+            .update_object(&store.bucket, &name("3"), &object, &ChangeOrigin::Server)
+            .await
+            .unwrap()
+    );
+    fixture.store.volumes().drain(fixture.volumes[4].id(), false).await.unwrap();
+    for _ in 0..2 {
+        store.repair().await;
+        until_idle(&mut RecodeJob::new(store.store())).await;
+    }
+    fixture.store.volumes().remove(fixture.volumes[4].id(), false).await.unwrap();
+    store.pack_all().await;
+    let on_hdd = fixture.part_files().into_iter().filter(|(volume, ..)| *volume >= 5).count();
+    assert_eq!(
+        (on_hdd, fixture.widths(), store.rows(SystemRow::Packed) as u64),
+        (3, vec![(1, 3), (2, 4)], COUNT - 1)
+    );
+    assert!(store.unreadable(0..COUNT).await.is_empty());
+}

@@ -1,0 +1,205 @@
+//! One pass of the job `pack`: counts new garbage, then goes through all packs and the queue, and writes new packs.
+
+use std::collections::HashSet;
+use std::collections::VecDeque;
+
+use super::plan::PackCandidate;
+use super::plan::PackPlan;
+use super::plan::PackPolicy;
+use crate::base::BlobId;
+use crate::meta::RowKey;
+use crate::meta::keys;
+use crate::meta::keys::SystemRow;
+use crate::meta::records::MemberLength;
+use crate::meta::records::Pack;
+use crate::meta::records::PackState;
+use crate::store::BlobMaintenance;
+use crate::store::Error;
+use crate::store::Throttle;
+
+pub use super::plan::PackEffort;
+
+/// Rows read in one step.
+const PAGE: usize = 1024;
+
+/// The work that a pass has found, and has not done.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct PackBacklog {
+    /// Number of small blobs that wait for a merged pack.
+    pub waiting_blobs: u64,
+    /// Length of the deleted content in packs, without parity.
+    pub garbage_bytes: u64,
+}
+
+/// The outcome of a pass.
+#[derive(Default)]
+pub struct PackReport {
+    /// Number of new packs.
+    pub written: u64,
+    /// `true` if a pass with [`PackEffort::Waiting`] would do more.
+    pub has_waiting: bool,
+    /// `true` if deleted members are not counted yet, for example because their pack was locked.
+    pub has_uncounted: bool,
+    /// Sources with content that could not be read.
+    pub unreadable: Vec<BlobId>,
+    /// The last reason why a pack could not be written.
+    pub error: Option<Error>,
+}
+
+enum PackPhase {
+    Garbage(Option<RowKey>),
+    Packs(Option<RowKey>),
+    Queue(Option<RowKey>),
+    Done,
+}
+
+/// A running pass. It keeps nothing that a later one could not find again, so it can be dropped at any point.
+pub struct PackPass {
+    policy: PackPolicy,
+    /// Sources that this pass leaves alone.
+    skipped: HashSet<BlobId>,
+    phase: PackPhase,
+    /// The plan that is being filled, for each class.
+    open: Vec<PackPlan>,
+    ready: VecDeque<PackPlan>,
+    backlog: PackBacklog,
+    pub report: PackReport,
+}
+
+impl BlobMaintenance<'_> {
+    /// Begins a pass over the packs. Returns `None` if the deployment has none, and no blob that waits for one.
+    #[doc(hidden)]
+    pub fn begin_packing(self, effort: PackEffort, skipped: HashSet<BlobId>) -> Option<PackPass> {
+        let volumes = &self.store.local_volumes;
+        volumes.may_have_packs().then(|| PackPass {
+            policy: PackPolicy {
+                effort,
+                now: self.store.clock.now(),
+                merges: volumes.packs_small_blobs(),
+                is_nearly_full: volumes.members().pools().iter().any(|pool| !pool.has_room_to_grow()),
+            },
+            skipped,
+            phase: PackPhase::Garbage(None),
+            open: Vec::new(),
+            ready: VecDeque::new(),
+            backlog: PackBacklog::default(),
+            report: PackReport::default(),
+        })
+    }
+
+    /// Returns the work that the last complete pass has found.
+    #[doc(hidden)]
+    pub fn pack_backlog(self) -> PackBacklog {
+        *self.store.inspection.pack_backlog.read()
+    }
+}
+
+impl PackPass {
+    /// Returns whether the next step writes a pack.
+    pub fn is_writing(&self) -> bool {
+        !self.ready.is_empty()
+    }
+
+    /// Reads a page of rows, or writes one pack. Returns `false` when the pass has ended.
+    ///
+    /// # Errors
+    /// Metadata cannot be read or written. A pack that cannot be written is only reported, so that it stops no other.
+    pub async fn step<P: Throttle>(
+        &mut self,
+        blobs: BlobMaintenance<'_>,
+        throttle: &P,
+    ) -> Result<bool, Error> {
+        if let Some(plan) = self.ready.pop_front() {
+            match blobs.rewrite_into_pack(&plan, &mut self.report.unreadable, throttle).await {
+                Ok(is_written) => self.report.written += u64::from(is_written),
+                // The content is safe where it is, and the status reports full volumes.
+                Err(Error::NoSpace) if !plan.is_due => {}
+                Err(error) => self.report.error = Some(error),
+            }
+            return Ok(true);
+        }
+        self.phase = match &self.phase {
+            PackPhase::Garbage(after) => blobs
+                .count_garbage(after.clone())
+                .await?
+                .map_or(PackPhase::Packs(None), |last| PackPhase::Garbage(Some(last))),
+            PackPhase::Packs(after) => self.read_packs(blobs, after.clone()).await?,
+            PackPhase::Queue(after) => self.read_queue(blobs, after.clone()).await?,
+            PackPhase::Done => {
+                let garbage =
+                    blobs.store.metadata.scan::<MemberLength>(SystemRow::PackGarbage.row(), None, 1);
+                self.report.has_uncounted = !garbage.await?.is_empty();
+                *blobs.store.inspection.pack_backlog.write() = self.backlog;
+                return Ok(false);
+            }
+        };
+        Ok(true)
+    }
+
+    async fn read_packs(
+        &mut self,
+        blobs: BlobMaintenance<'_>,
+        after: Option<RowKey>,
+    ) -> Result<PackPhase, Error> {
+        let mut rows = blobs.store.metadata.scan::<Pack>(SystemRow::Pack.row(), after, PAGE).await?;
+        let mut empty = Vec::new();
+        for (id, pack) in
+            rows.iter().filter_map(|(key, row)| Some((keys::blob_of_system_row(key)?, &row.record)))
+        {
+            self.backlog.garbage_bytes += pack.garbage_bytes();
+            self.backlog.waiting_blobs +=
+                u64::from(pack.live_members) * u64::from(pack.state == PackState::Batch);
+            match pack.live_members {
+                // Its space comes back even if no pack can be written.
+                0 => empty.push(id),
+                _ => self.plan(blobs, self.policy.of_pack(id, pack)).await?,
+            }
+        }
+        blobs.recount_packs(&empty).await?;
+        let is_last = rows.len() < PAGE;
+        Ok(if is_last { PackPhase::Queue(None) } else { PackPhase::Packs(rows.pop().map(|(key, _)| key)) })
+    }
+
+    async fn read_queue(
+        &mut self,
+        blobs: BlobMaintenance<'_>,
+        after: Option<RowKey>,
+    ) -> Result<PackPhase, Error> {
+        let mut rows =
+            blobs.store.metadata.scan::<MemberLength>(SystemRow::PackQueue.row(), after, PAGE).await?;
+        for (blob, row) in rows.iter().filter_map(|(key, row)| Some((keys::blob_of_system_row(key)?, row))) {
+            self.backlog.waiting_blobs += 1;
+            self.plan(blobs, self.policy.of_single(blob, row.revision, row.record.0)).await?;
+        }
+        if rows.len() == PAGE {
+            return Ok(PackPhase::Queue(rows.pop().map(|(key, _)| key)));
+        }
+        for plan in std::mem::take(&mut self.open) {
+            match plan.effort() {
+                Some(effort) if effort <= self.policy.effort => self.ready.push_back(plan),
+                effort => self.report.has_waiting |= effort == Some(PackEffort::Waiting),
+            }
+        }
+        Ok(PackPhase::Done)
+    }
+
+    /// Adds a candidate to the plan for its class.
+    async fn plan(
+        &mut self,
+        blobs: BlobMaintenance<'_>,
+        candidate: Option<PackCandidate>,
+    ) -> Result<(), Error> {
+        let Some(candidate) = candidate.filter(|it| !self.skipped.contains(&it.source.id())) else {
+            return Ok(());
+        };
+        let volumes = &blobs.store.local_volumes;
+        let class = volumes.location(candidate.source.id()).await?.and_then(|location| location.class);
+        let class = volumes.members().pool(class).class;
+        let index = self.open.iter().position(|plan| plan.class == class).unwrap_or_else(|| {
+            self.open.push(PackPlan::new(class));
+            self.open.len() - 1
+        });
+        self.ready.extend(self.open[index].add(&candidate));
+        Ok(())
+    }
+}

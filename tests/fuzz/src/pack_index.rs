@@ -1,0 +1,14 @@
+//! The index of a pack, at the position where its members end.
+
+use holdall_engines::volume::PackEntry;
+
+/// Runs the target.
+pub fn run(input: &[u8]) -> bool {
+    let lengths = input.chunks_exact(24).flat_map(|entry| entry[16..].as_chunks().0);
+    let end = lengths.map(|length| u64::from(u32::from_le_bytes(*length))).sum();
+    assert!(PackEntry::decode_index(input, end + 1).is_none());
+    let Some(entries) = PackEntry::decode_index(input, end) else { return false };
+    let follow = |at, entry: &PackEntry| (entry.offset == at).then(|| entry.tail().end);
+    assert_eq!(entries.iter().try_fold(0, follow), Some(end));
+    true
+}
