@@ -312,6 +312,7 @@ const ATTACKS: [Attack; 25] = [
                 &[
                     "without_tls_a_provider_is_on_this_machine",
                     "nobody_is_led_from_elsewhere_to_this_machine",
+                    "only_the_main_account_reaches_private_networks",
                 ],
             ),
         ],

@@ -111,6 +111,27 @@ fn assume(server: &Server, role: &str, token: &str) -> Reply {
 }
 
 #[test]
+fn another_account_reaches_a_private_provider_only_if_the_main_account_has_it() {
+    let (server, listener) = (Server::start(), TcpListener::bind("127.0.0.1:0").unwrap());
+    let (address, (sender, connections)) = (listener.local_addr().unwrap(), std::sync::mpsc::channel());
+    // Each connection is reported before it is closed, and so before the server replies.
+    std::thread::spawn(move || listener.incoming().try_for_each(|_stream| sender.send(())));
+    let tenant = Actor::of_new_account(&server, "blue");
+    let role = format!("arn:aws:iam::{}:role/staff", tenant.account());
+    for is_in_main in [false, true] {
+        let provider = Provider { issuer: format!("https://{address}/{is_in_main}"), keys: Arc::default() };
+        let parameters = [("Url", provider.issuer.as_str()), ("ClientIDList.member.1", "app")];
+        tenant.ok("CreateOpenIDConnectProvider", &parameters);
+        if is_in_main {
+            Actor(server.client()).ok("CreateOpenIDConnectProvider", &parameters);
+        }
+        let token = provider.token((Algorithm::RS256, "one", RSA), &json!({}));
+        assert_eq!(assume(&server, &role, &token).code(), "IDPCommunicationError");
+        assert_eq!(connections.try_recv().is_ok(), is_in_main);
+    }
+}
+
+#[test]
 fn a_valid_token_gives_the_role_that_trusts_its_provider() {
     let (server, provider) = (Server::start(), Provider::start());
     let root = Actor(server.client());

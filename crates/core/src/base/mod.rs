@@ -36,6 +36,7 @@ pub use lineage::EntityKind;
 pub use lineage::Lineage;
 pub use network::Network;
 pub use network::ParseNetworkError;
+pub(crate) use network::is_public_address;
 pub use network::subscriber_address;
 pub use printable::Escaping;
 pub use printable::printable;

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::net::IpAddr;
+use std::net::Ipv4Addr;
 use std::net::Ipv6Addr;
 use std::str::FromStr;
 
@@ -40,6 +41,40 @@ pub fn subscriber_address(address: Option<IpAddr>) -> IpAddr {
         Some(address) => address,
         None => Ipv6Addr::UNSPECIFIED.into(),
     }
+}
+
+/// IPv4 networks that are not routed on the Internet (RFC 6890), each with the length of its prefix.
+const NOT_PUBLIC_V4: [([u8; 4], u32); 13] = [
+    ([0, 0, 0, 0], 8),
+    ([10, 0, 0, 0], 8),
+    ([100, 64, 0, 0], 10),
+    ([127, 0, 0, 0], 8),
+    ([169, 254, 0, 0], 16),
+    ([172, 16, 0, 0], 12),
+    ([192, 0, 0, 0], 24),
+    ([192, 0, 2, 0], 24),
+    ([192, 168, 0, 0], 16),
+    ([198, 18, 0, 0], 15),
+    ([198, 51, 100, 0], 24),
+    ([203, 0, 113, 0], 24),
+    ([224, 0, 0, 0], 3),
+];
+
+/// Returns whether an address belongs to the Internet, and not to this machine or a private network.
+pub(crate) fn is_public_address(address: IpAddr) -> bool {
+    let address = match address.to_canonical() {
+        IpAddr::V4(address) => address,
+        IpAddr::V6(address) => match address.segments() {
+            // NAT64 (RFC 6052) leads to the IPv4 address in the last 32 bits.
+            [0x64, 0xff9b, 0, 0, 0, 0, ..] => Ipv4Addr::from_bits(address.to_bits() as u32),
+            // Teredo and other protocols, documentation, and 6to4.
+            [0x2001, 0..=0x1ff | 0xdb8, ..] | [0x2002, ..] => return false,
+            [first, ..] => return (0x2000..0x4000).contains(&first),
+        },
+    };
+    !NOT_PUBLIC_V4.iter().any(|&(first, prefix)| {
+        Network { address: IpAddr::from(first), prefix }.contains(IpAddr::V4(address))
+    })
 }
 
 /// Returns an address as a number, and its length in bits.

@@ -32,3 +32,17 @@ fn invalid_texts_are_rejected() {
         assert_eq!(text.parse::<Network>(), Err(ParseNetworkError), "{text:?}");
     }
 }
+
+#[test]
+fn only_addresses_of_the_internet_are_public() {
+    let public =
+        "11.0.0.1 100.128.0.0 172.32.0.0 223.255.255.255 ::ffff:11.0.0.1 64:ff9b::b00:1 2001:200::1 2a00::1";
+    let others = "0.0.0.0 10.1.2.3 100.127.255.255 127.9.9.9 169.254.0.1 172.31.255.255 192.168.0.1 224.0.0.1 \
+                  255.255.255.255 :: ::1 ::b00:1 ::ffff:10.1.2.3 64:ff9b::a01:203 64:ff9b:1::1 2001::1 2001:db8::1 \
+                  2002:a01:203::1 fd00::1 fe80::1 ff02::1";
+    for (addresses, is_public) in [(public, true), (others, false)] {
+        for address in addresses.split_whitespace() {
+            assert_eq!(is_public_address(address.parse().unwrap()), is_public, "{address}");
+        }
+    }
+}

@@ -1,8 +1,9 @@
 //! Opens the connections of the HTTP client: TCP, a tunnel through the proxy, and TLS.
 //!
-//! Errors of the kinds `InvalidData` (TLS) and `PermissionDenied` (proxy) need an operator.
+//! Errors of the kinds `InvalidData` (TLS) and `PermissionDenied` (proxy, private address) need an operator.
 
 use std::io;
+use std::net::SocketAddr;
 use std::pin::Pin;
 use std::task::Context;
 use std::task::Poll;
@@ -16,9 +17,11 @@ use tokio::io::AsyncWrite;
 use tokio::io::AsyncWriteExt as _;
 use tokio::io::ReadBuf;
 use tokio::net::TcpStream;
+use tokio::net::lookup_host;
 
 use super::proxy::Proxies;
 use super::proxy::Proxy;
+use crate::base::is_public_address;
 use crate::tls::Connector;
 use crate::tls::Socket;
 
@@ -29,6 +32,8 @@ const REPLY_BYTES_MAX: usize = 16 << 10;
 pub(super) struct Dialer {
     pub(super) tls: Connector,
     pub(super) proxies: Proxies,
+    /// Refuses this machine and private networks. A proxy resolves names itself, and must filter their addresses.
+    pub(super) is_public_only: bool,
 }
 
 impl Dialer {
@@ -37,7 +42,9 @@ impl Dialer {
         let address = format!("{host}:{port}");
         let proxy = self.proxies.choose(uses_tls, host, port).map_err(io::Error::other)?;
         let mut stream = match proxy {
+            None if self.is_public_only => connect_public(&address).await?,
             None => TcpStream::connect(&address).await?,
+            Some(_) if self.is_public_only && is_private_literal(&address) => return Err(not_public()),
             Some(proxy) => TcpStream::connect(&proxy.address).await.map_err(|error| proxy.failure(&error))?,
         };
         stream.set_nodelay(true)?;
@@ -49,6 +56,21 @@ impl Dialer {
         }
         self.tls.connect(host, stream).await.map(DialedSocket)
     }
+}
+
+/// Connects to one of the public addresses of a server. Its name is resolved only once, because a second answer could differ.
+async fn connect_public(address: &str) -> io::Result<TcpStream> {
+    let public: Vec<SocketAddr> =
+        lookup_host(address).await?.filter(|found| is_public_address(found.ip())).collect();
+    if public.is_empty() { Err(not_public()) } else { TcpStream::connect(public.as_slice()).await }
+}
+
+fn is_private_literal(address: &str) -> bool {
+    address.parse::<SocketAddr>().is_ok_and(|address| !is_public_address(address.ip()))
+}
+
+fn not_public() -> io::Error {
+    io::Error::new(io::ErrorKind::PermissionDenied, "the server has no public address")
 }
 
 impl Proxy {

@@ -66,14 +66,28 @@ impl HttpClient {
     /// Returns a client that uses the proxies in the environment.
     #[doc(hidden)]
     pub fn new(tls: Connector) -> Self {
-        let proxies = Proxies::read(|name| Some(std::env::var_os(name)?.to_string_lossy().into_owned()));
-        Self(Ok(Arc::new(Dialer { tls, proxies })))
+        Self(Ok(Arc::new(Dialer { tls, proxies: proxies_of_process(), is_public_only: false })))
+    }
+
+    /// Returns a client with the same TLS that connects only to public addresses, for URLs that no operator has chosen.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn public_only(&self) -> Self {
+        let dialer = |dialer: Arc<Dialer>| Dialer {
+            tls: dialer.tls.clone(),
+            proxies: proxies_of_process(),
+            is_public_only: true,
+        };
+        Self(self.0.clone().map(dialer).map(Arc::new))
     }
 
     /// Returns a client like the default one that uses no proxy.
     pub(super) fn without_proxies() -> Self {
-        let dialer =
-            |dialer: Arc<Dialer>| Dialer { tls: dialer.tls.clone(), proxies: Proxies::read(|_| None) };
+        let dialer = |dialer: Arc<Dialer>| Dialer {
+            tls: dialer.tls.clone(),
+            proxies: Proxies::read(|_| None),
+            is_public_only: false,
+        };
         Self(Self::default().0.map(dialer).map(Arc::new))
     }
 
@@ -155,6 +169,10 @@ impl HttpClient {
         let headers = headers.map(|(name, value)| (name.as_str().to_owned(), value.as_bytes().to_vec()));
         Ok(StreamedResponse { status, headers: headers.collect(), body: response_body(method, response) })
     }
+}
+
+fn proxies_of_process() -> Proxies {
+    Proxies::read(|name| Some(std::env::var_os(name)?.to_string_lossy().into_owned()))
 }
 
 /// Returns the head of a request, and the proxy if it gets the request itself.

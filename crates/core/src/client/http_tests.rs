@@ -61,3 +61,18 @@ async fn an_invalid_url_is_final() {
         );
     }
 }
+
+#[actix_rt::test]
+async fn a_public_client_does_not_connect_to_this_machine() {
+    let (client, url) =
+        (HttpClient::default(), start_server("HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok"));
+    for url in [url.clone(), url.replace("127.0.0.1", "localhost")] {
+        let refused = client.public_only().request(&url, get()).await;
+        assert!(
+            matches!(&refused, Err(ClientError::Setup(why)) if why.contains("no public address")),
+            "{url}"
+        );
+    }
+    // The server accepts one connection, so it has had none.
+    assert_eq!(client.fetch_document(&url, get).await.unwrap().body, "ok");
+}

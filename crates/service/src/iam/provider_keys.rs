@@ -3,8 +3,8 @@
 //! Anonymous requests can cause a fetch by sending a token. Therefore only one request at a time contacts a
 //! provider, and after each attempt the provider is not contacted again for [`REFRESH_INTERVAL_MIN`]. Only
 //! URLs that an administrator has registered are fetched, and the key URLs that these documents contain.
-//! Services that listen on the loopback interface often trust all clients, so only providers of the main
-//! account can have a loopback address.
+//! Services on this machine and in private networks often trust all clients, so only providers of the main
+//! account can have such an address.
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -19,6 +19,7 @@ use tokio::sync::Mutex as AsyncMutex;
 use crate::auth::KeySet;
 use crate::base::AccountId;
 use crate::base::Timestamp;
+use crate::client::ClientError;
 use crate::client::HttpClient;
 use crate::client::OutgoingRequest;
 use crate::store::records::OidcProvider;
@@ -32,6 +33,12 @@ pub type FetchFuture<'a> = Pin<Box<dyn Future<Output = Result<Vec<u8>, String>> 
 pub trait DocumentFetcher: Send + Sync {
     /// Returns the document at this URL.
     fn fetch<'a>(&'a self, url: &'a str) -> FetchFuture<'a>;
+
+    /// The same for a URL that no operator has chosen. A fetcher that opens connections should use only public addresses.
+    #[doc(hidden)]
+    fn fetch_public<'a>(&'a self, url: &'a str) -> FetchFuture<'a> {
+        self.fetch(url)
+    }
 }
 
 impl DocumentFetcher for HttpClient {
@@ -39,6 +46,20 @@ impl DocumentFetcher for HttpClient {
         Box::pin(async move {
             let response = self.fetch_document(url, || OutgoingRequest::new("GET", Vec::new(), "")).await;
             response.map(|response| response.body.into()).map_err(|error| format!("{url}: {error}"))
+        })
+    }
+
+    fn fetch_public<'a>(&'a self, url: &'a str) -> FetchFuture<'a> {
+        Box::pin(async move {
+            let client = self.public_only();
+            let response = client.fetch_document(url, || OutgoingRequest::new("GET", Vec::new(), "")).await;
+            client.close();
+            response.map(|response| response.body.into()).map_err(|error| match error {
+                ClientError::Setup(reason) => {
+                    format!("{url}: {reason}. A provider in a private network must also be registered in the main account")
+                }
+                error => format!("{url}: {error}"),
+            })
         })
     }
 }
@@ -108,7 +129,7 @@ impl ProviderKeyCache {
         Self { fetcher, clock, providers: Mutex::default() }
     }
 
-    /// Returns the keys of a provider that is registered in this account.
+    /// Returns the keys of a provider that is registered in this account. Outside the main account, they must have a public address.
     pub(super) async fn get(
         &self,
         account: AccountId,
@@ -129,7 +150,7 @@ impl ProviderKeyCache {
             return Err(format!("the last request to {issuer} failed, and it is too early for the next one"));
         }
         cached.fetched_at = Some(now);
-        match self.fetch(&issuer).await {
+        match self.fetch(account, &issuer).await {
             Ok(keys) => Ok(Arc::clone(&cached.keys.insert((now, Arc::new(keys))).1)),
             Err(reason) => {
                 tracing::warn!(issuer, reason, "the keys of an identity provider could not be read");
@@ -138,7 +159,7 @@ impl ProviderKeyCache {
         }
     }
 
-    /// Checks whether the next token of a provider can be verified, and fetches the keys if the old ones are
+    /// Checks whether the next token of a provider of the main account can be verified, and fetches the keys if the old ones are
     /// no longer valid. A provider that no token has named since the start is not contacted. A check does not
     /// delay the next fetch for a token.
     pub(super) async fn check(&self, provider: &OidcProvider) -> Result<(), String> {
@@ -155,7 +176,7 @@ impl ProviderKeyCache {
         {
             return Err(reason.clone());
         }
-        match self.fetch(&issuer).await {
+        match self.fetch(AccountId::MAIN, &issuer).await {
             Ok(keys) => {
                 cached.keys = Some((now, Arc::new(keys)));
                 Ok(())
@@ -175,17 +196,21 @@ impl ProviderKeyCache {
         Arc::clone(providers.entry(issuer.to_owned()).or_default())
     }
 
-    async fn fetch(&self, issuer: &str) -> Result<KeySet, String> {
+    async fn fetch(&self, account: AccountId, issuer: &str) -> Result<KeySet, String> {
         let url = format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/'));
-        let document = self.fetcher.fetch(&url).await?;
+        let document = self.document(account, &url).await?;
         let discovery: Discovery =
             serde_json::from_slice(&document).map_err(|_| format!("{url} is no discovery document"))?;
         if discovery.issuer != issuer {
             return Err(format!("{url} belongs to another issuer, {}", discovery.issuer));
         }
         check_url(&discovery.jwks_uri, issuer.starts_with("http://"))?;
-        let document = self.fetcher.fetch(&discovery.jwks_uri).await?;
+        let document = self.document(account, &discovery.jwks_uri).await?;
         KeySet::parse(&document).ok_or_else(|| format!("{} is no JSON Web Key Set", discovery.jwks_uri))
+    }
+
+    fn document<'a>(&'a self, account: AccountId, url: &'a str) -> FetchFuture<'a> {
+        if account == AccountId::MAIN { self.fetcher.fetch(url) } else { self.fetcher.fetch_public(url) }
     }
 }
 

@@ -148,3 +148,31 @@ async fn nobody_is_led_from_elsewhere_to_this_machine() {
         assert_eq!(found.is_ok(), is_asked, "{keys}");
     }
 }
+
+/// A provider with a private address for all URLs that end with this text.
+struct PartlyPrivate(&'static str);
+
+impl DocumentFetcher for PartlyPrivate {
+    fn fetch<'a>(&'a self, url: &'a str) -> FetchFuture<'a> {
+        Box::pin(async move { Astray("https://keys.example.com/keys").fetch(url).await })
+    }
+
+    fn fetch_public<'a>(&'a self, url: &'a str) -> FetchFuture<'a> {
+        match url.ends_with(self.0) {
+            true => Box::pin(std::future::ready(Err("private".to_owned()))),
+            false => self.fetch(url),
+        }
+    }
+}
+
+#[actix_rt::test]
+async fn only_the_main_account_reaches_private_networks() {
+    for (private, is_public) in [("/openid-configuration", false), ("/keys", false), ("/other", true)] {
+        for (account, is_found) in [(AccountId::MAIN, true), (AccountId::new(1).unwrap(), is_public)] {
+            let clock = Arc::new(ManualClock::new(Timestamp::from_secs(1)));
+            let keys = ProviderKeyCache::new(Arc::new(PartlyPrivate(private)), clock);
+            let found = keys.get(account, &registered("idp.example.com", false), KeyFreshness::Cached).await;
+            assert_eq!(found.is_ok(), is_found, "{account} {private}");
+        }
+    }
+}

@@ -197,6 +197,22 @@ async fn find_provider(
     })
 }
 
+/// Returns the account that answers for the address of a provider. By registering a provider with TLS itself, the main account lets
+/// the others reach it in a private network.
+async fn vouching_account(
+    service: &IamService,
+    account: AccountId,
+    provider: &OidcProvider,
+) -> Result<AccountId, Error> {
+    if account == AccountId::MAIN || provider.is_plain {
+        return Ok(account);
+    }
+    match find_provider(service, AccountId::MAIN, &url_of(provider)).await {
+        Err(error) if error.code == ErrorCode::InvalidIdentityToken => Ok(account),
+        found => found.map(|_| AccountId::MAIN),
+    }
+}
+
 /// Verifies a token with the cached keys. If none of them has signed it, fetches the keys again: some providers
 /// give a new key the id of the old one.
 async fn verify(
@@ -205,6 +221,7 @@ async fn verify(
     provider: &OidcProvider,
     token: &IdToken<'_>,
 ) -> Result<Claims, Error> {
+    let account = vouching_account(service, account, provider).await?;
     let verify = async |freshness| {
         let keys = service.provider_keys.get(account, provider, freshness).await;
         let keys = keys.map_err(|_| Error::new(ErrorCode::IDPCommunicationError))?;
