@@ -278,7 +278,7 @@ fn start_on(
     let state = admin_state(&store, &is_stopping, authenticator, backend);
     let state = health.watch(state.with_settings(&live_settings.shown, problems).with_pipeline(&pipeline));
     let public = pages.start(config, s3_listener, (&pipeline, state.clone()), &machine, tls.as_ref())?;
-    let admin = admin::start(admin_listener, tls.filter(|_| config.tls.is_used_by_admin()), state);
+    let admin = admin::start(admin_listener, tls.filter(|_| config.offers_admin_tls()), state);
     let admin = admin.map_err(|error| Error::Listener { which: "admin", address: admin_address, error })?;
     let running = RunningServer {
         address,

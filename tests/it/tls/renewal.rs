@@ -104,6 +104,7 @@ fn a_certificate_is_renewed_in_time_and_no_connection_is_dropped() {
     pebble.save_root(&files, &ca);
     let (server, _) = holdall::server::start_serving(&config).unwrap();
     wait_until(|| certificate(server.address, &ca), Option::is_some);
+    assert_eq!(certificate(server.admin_address, &ca), certificate(server.address, &ca));
     let (first, address) = (certificate(server.address, &ca).unwrap(), tunnel(server.address, &ca));
     let (client, connection) = (root(address), parking_lot::Mutex::new(RawConnection::connect(address)));
     let put = |path| assert_eq!(client.request("PUT", path).send_on(&mut connection.lock()).status, 200);

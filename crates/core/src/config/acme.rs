@@ -67,6 +67,12 @@ impl Config {
         self.tls.is_used() || self.acme().is_some()
     }
 
+    /// Returns whether the admin listener accepts TLS. With ACME, it does not require it.
+    #[doc(hidden)]
+    pub fn offers_admin_tls(&self) -> bool {
+        self.tls.is_used_by_admin() || self.acme().is_some()
+    }
+
     /// Returns the reason why the settings of ACME cannot work, and the remedy.
     pub(super) fn acme_problem(&self) -> Option<String> {
         let Some(settings) = self.acme() else {

@@ -48,3 +48,11 @@ fn settings_that_cannot_give_a_certificate_are_refused() {
         assert!(config(&[wrong]).is_none(), "{wrong:?}");
     }
 }
+
+#[test]
+fn the_admin_listener_offers_the_certificate_of_an_authority() {
+    let offers = |settings: &[_]| config(settings).unwrap().offers_admin_tls();
+    let (file, plain) = (("tls.certificate", "own.pem"), ("tls.admin", "false"));
+    assert_eq!([offers(&[SITE, plain]), offers(&[file])], [true, true]);
+    assert_eq!([offers(&[SITE, PROXY]), offers(&[file, plain])], [false, false]);
+}

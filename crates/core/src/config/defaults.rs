@@ -66,7 +66,7 @@ pub(super) fn apply(loaded: &mut Loaded) -> Vec<String> {
         problems.extend(load::apply_default(loaded, "tls.admin", vec!["false".to_owned()], &origin));
         if loaded.config.tls.admin {
             problems.push(
-                "tls.admin needs tls.certificate, because the admin listener does not use ACME".to_owned(),
+                "tls.admin needs tls.certificate, because with ACME the admin listener also accepts plain HTTP".to_owned(),
             );
         }
     }

@@ -38,7 +38,7 @@ impl Acceptor {
         Self { tls, is_admin: false, time_limit }
     }
 
-    /// Returns the acceptor of the admin listener, which can require client certificates.
+    /// Returns the acceptor of the admin listener, which can require client certificates. With ACME, it also accepts plain HTTP.
     pub const fn admin(tls: Option<Arc<ListenerTls>>, time_limit: Duration) -> Self {
         Self { tls, is_admin: true, time_limit }
     }
@@ -60,6 +60,8 @@ async fn handshake(tls: &ListenerTls, is_admin: bool, mut stream: TcpStream) -> 
     match stream.peek(&mut first).await? {
         0 => return Err(io::ErrorKind::UnexpectedEof.into()),
         _ if first[0] == HANDSHAKE => {}
+        // Probes and local commands use an address that the certificate does not cover, and must work before it is issued.
+        _ if is_admin && tls.uses_acme() => return Ok(Socket::Plain(stream)),
         _ => {
             stream.write_all(PLAIN_HTTP).await?;
             close(stream).await;

@@ -110,6 +110,10 @@ impl ListenerTls {
         self.issued.as_ref().map_or_else(|| self.loaded.read().expiries.clone(), |issued| issued.expiries())
     }
 
+    pub(super) const fn uses_acme(&self) -> bool {
+        self.issued.is_some()
+    }
+
     pub(super) fn config(&self, is_admin: bool) -> Arc<ServerConfig> {
         let loaded = self.loaded.read();
         Arc::clone(if is_admin { &loaded.admin } else { &loaded.public })

@@ -261,3 +261,29 @@ async fn the_certificate_in_the_file_of_an_ldap_directory_must_not_have_expired(
         assert_eq!(greeted.is_ok(), is_accepted, "{greeted:?}");
     }
 }
+
+#[tokio::test]
+async fn with_acme_only_the_admin_listener_accepts_both_tls_and_plain_http() {
+    let (directory, root) = (tempfile::tempdir().unwrap(), Authority::new("root"));
+    let (acme, issued) = ListenerTls::with_acme("a.example".to_owned()).unwrap();
+    let files =
+        ListenerTls::load(&settings(&[root.issue("a.example").write(directory.path(), "a")])).unwrap();
+    let admin = Acceptor::admin(Some(Arc::clone(&acme)), LIMIT);
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    for (acceptor, is_accepted) in [
+        (admin.clone(), true),
+        (Acceptor::public(Some(acme), LIMIT), false),
+        (Acceptor::admin(files, LIMIT), false),
+    ] {
+        let mut client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+        client.write_all(b"GET / HTTP/1.1\r\n\r\n").await.unwrap();
+        client.shutdown().await.unwrap();
+        let accepted = acceptor.accept(listener.accept().await.unwrap().0).await;
+        assert_eq!(matches!(accepted, Ok(Socket::Plain(_))), is_accepted);
+    }
+    let Pair { certificate, key } = root.issue("a.example");
+    let certificate = IssuedCertificate::parse("a.example", &format!("{certificate}{key}")).unwrap();
+    issued.set("a.example", Some(certificate), None).unwrap();
+    let ca = ClientFiles { ca: Some(write(directory.path(), "ca", &root.pem)), ..ClientFiles::default() };
+    assert_eq!(greet(&admin, &ca, "a.example").await.as_deref(), Ok("hello"));
+}
