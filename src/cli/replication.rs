@@ -339,7 +339,13 @@ fn description(command: &Command, report: &TargetReport) -> Vec<String> {
             }
             text
         }
-        (Command::Check { .. }, _) => vec![format!("{url} can be used. {ids}")],
+        (Command::Check { .. }, _) => {
+            let deletes = report.deletes.map(|deletes| match deletes {
+                true => "The rules copy permanent deletions.".to_owned(),
+                false => "The rules do not copy permanent deletions.".to_owned(),
+            });
+            [format!("{url} can be used. {ids}")].into_iter().chain(deletes).collect()
+        }
         (Command::Copy { .. }, Some(pass)) => {
             let queued =
                 format!("{} of {} versions were not copied before and wait now.", pass.queued, pass.checked);

@@ -54,6 +54,17 @@ fn settle(source: &Process) {
 }
 
 #[test]
+fn a_rule_that_has_lost_its_deletions_shows_it() {
+    let (source, _target, id) = replicated();
+    assert_eq!(report(&source)["deletes"], true);
+    let rules = source.s3().get("/photos?replication").text();
+    let rules = rules.replace("<DeleteReplication><Status>Enabled</Status></DeleteReplication>", "");
+    assert_eq!(source.s3().put("/photos?replication", rules.as_str()).status, 200);
+    assert_eq!(report(&source)["deletes"], false);
+    assert!(source.run_ok(&["replication", "check", &id]).contains("do not copy permanent deletions"));
+}
+
+#[test]
 fn a_bucket_stays_until_its_target_has_its_deletions() {
     for is_administrator in [false, true] {
         let (source, mut target, id) = replicated();

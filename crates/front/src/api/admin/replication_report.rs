@@ -15,6 +15,7 @@ use super::replication_control::find;
 use super::wire;
 use crate::s3::date;
 use crate::s3::name::BucketName;
+use crate::s3::replication::ReplicationRule;
 use crate::store;
 use crate::store::Store;
 use crate::store::records::BucketReplication;
@@ -57,6 +58,9 @@ pub struct TargetReport {
     /// Prefixes of the enabled rules that name the target.
     #[serde(default)]
     pub prefixes: Vec<String>,
+    /// True if one of these rules copies permanent deletions. `None` without such rules, and from earlier releases.
+    #[serde(default)]
+    pub deletes: Option<bool>,
     /// Reason why the pass cannot go on now.
     #[serde(default)]
     pub pass_error: Option<String>,
@@ -103,13 +107,13 @@ pub(super) async fn report(
         None => true,
     };
     for target in targets {
-        let (mut state, mut skipped, mut prefixes) = (ReplicationState::default(), (0, None), Vec::new());
+        let (mut state, mut skipped, mut rules) = (ReplicationState::default(), (0, None), Vec::new());
         if let Some(store) = &store {
             let (jobs, queue) = (store.job_state(), skipped_queue(&target.arn));
             state = jobs.replication_state(&target.id).await?;
             let count = jobs.waiting_events(std::slice::from_ref(&queue)).await?.0 as u64;
             skipped = (count, first_failure(store, &queue).await?);
-            prefixes = prefixes_of(store, &target).await?;
+            rules = enabled_rules(store, &target).await?;
         }
         let problems = if is_primary { problems(&target, &state, &skipped, is_paused) } else { Vec::new() };
         let is_running = target.pass.as_ref().is_some_and(|pass| pass.ended.is_none());
@@ -119,7 +123,8 @@ pub(super) async fn report(
             skipped: skipped.0,
             excluded: state.pass.excluded,
             differences: state.differences,
-            prefixes,
+            deletes: rules.iter().map(|rule| rule.copies_deletes).max(),
+            prefixes: rules.into_iter().map(|rule| rule.prefix).collect(),
             pass_error,
             problems,
         });
@@ -127,15 +132,15 @@ pub(super) async fn report(
     Ok(TargetReports { targets: reports })
 }
 
-async fn prefixes_of(store: &Store, target: &wire::ReplicationTarget) -> Result<Vec<String>, store::Error> {
+async fn enabled_rules(
+    store: &Store,
+    target: &wire::ReplicationTarget,
+) -> Result<Vec<ReplicationRule>, store::Error> {
     let Ok(name) = BucketName::new(&target.bucket) else { return Ok(Vec::new()) };
     let Some(bucket) = store.buckets().get(&name).await? else { return Ok(Vec::new()) };
     let replication = bucket.record.shared::<BucketReplication>()?;
     let rules = replication.iter().flat_map(|replication| &replication.0.rules);
-    Ok(rules
-        .filter(|rule| rule.is_enabled && rule.destination == target.arn)
-        .map(|rule| rule.prefix.clone())
-        .collect())
+    Ok(rules.filter(|rule| rule.is_enabled && rule.destination == target.arn).cloned().collect())
 }
 
 /// Returns the reasons why a target may lack something that does not simply wait for its turn, one sentence each.

@@ -3,6 +3,8 @@
 //! <https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketReplication.html>,
 //! <https://docs.aws.amazon.com/AmazonS3/latest/API/API_DeleteBucketReplication.html>).
 
+use std::collections::BTreeSet;
+
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::Service;
@@ -91,6 +93,14 @@ impl Service {
             Ok::<_, Error>(())
         };
         self.store.buckets().change(&*self.bucket(name).await?, change).await?;
+        for arn in losing_deletes(&before, &replication.0) {
+            tracing::warn!(
+                bucket = name.as_str(),
+                arn,
+                "the new replication rules no longer copy permanent deletions to this target. AWS SDKs drop DeleteReplication; \
+                 `mc replicate update --replicate` sets it again"
+            );
+        }
         for id in changed {
             self.catch_up(&id).await?;
         }
@@ -163,6 +173,18 @@ impl Service {
     }
 }
 
+/// Returns the targets that keep a rule, but lose the setting for permanent deletions. It is not carried over, because a client
+/// that does not know the setting could then never stop the deletions.
+fn losing_deletes<'a>(before: &'a Replication, after: &Replication) -> BTreeSet<&'a str> {
+    let deleting = before.rules.iter().filter(|rule| rule.copies_deletes);
+    let still_deletes =
+        |arn: &str| after.rules.iter().any(|rule| rule.copies_deletes && rule.destination == arn);
+    deleting
+        .map(|rule| rule.destination.as_str())
+        .filter(|arn| after.has_destination(arn) && !still_deletes(arn))
+        .collect()
+}
+
 fn check_versioning(row: &records::Bucket) -> Result<(), Error> {
     match row.versioning().map_err(crate::store::Error::from)? {
         Versioning::Enabled => Ok(()),
@@ -180,3 +202,7 @@ fn unknown_target(arn: &str) -> Error {
     );
     Error::with(ErrorCode::InvalidRequest, message)
 }
+
+#[cfg(test)]
+#[path = "replication_tests.rs"]
+mod tests;
