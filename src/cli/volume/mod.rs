@@ -259,9 +259,10 @@ fn report_drain(Volume { id, path, .. }: &Volume) {
 /// Maximum time for the reply to a replacement, before which the server lists the directories of all volumes.
 const LISTING_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(6 * 3600);
 
-/// Says what is left to do after a replacement. Unreadable data is an error, so that a script gives up no further volume.
+/// Says what is left to do after a replacement. Unreadable data and a missing replica are errors, so that a script gives up no
+/// further volume.
 fn report_obstacle(obstacle: &RepairObstacle) -> anyhow::Result<()> {
-    if matches!(obstacle, RepairObstacle::Unreadable(_)) {
+    if matches!(obstacle, RepairObstacle::Unreadable(_) | RepairObstacle::MissingReplica) {
         bail!("the repair is not complete: {obstacle}");
     }
     say_aside!("The repair is not complete: {obstacle}.");

@@ -8,7 +8,10 @@ use holdall_front::api::admin::wire::Job;
 use holdall_front::api::admin::wire::Redundancy;
 use holdall_front::api::admin::wire::Volume;
 
-/// Reason why blobs stay in the repair queue.
+/// Polls, one each second, at which the job `metadata` may be found not to work on a missing replica. It looks every five seconds.
+const IDLE_POLLS_MAX: u32 = 60;
+
+/// Reason why blobs stay in the repair queue, or a metadata replica stays missing.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum RepairObstacle {
     /// This number of blobs cannot be read.
@@ -17,6 +20,8 @@ pub(super) enum RepairObstacle {
     Unavailable(Vec<String>),
     /// A drain does not go on, for this reason of the status.
     StalledDrain(String),
+    /// The job `metadata` is paused, fails, or finds no volume for a replica.
+    MissingReplica,
 }
 
 impl RepairObstacle {
@@ -41,6 +46,9 @@ impl fmt::Display for RepairObstacle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::StalledDrain(reason) => f.write_str(reason),
+            Self::MissingReplica => f.write_str(
+                "a metadata replica is still missing. Check the job metadata in `holdall job list`, and the disks in `holdall status`",
+            ),
             Self::Unreadable(blobs) => write!(
                 f,
                 "{} cannot be read. Bring absent volumes back before you replace more of them; `holdall status` lists the objects",
@@ -56,14 +64,22 @@ impl fmt::Display for RepairObstacle {
     }
 }
 
-/// Watches the job `repair` after the census that has filled its queue.
+/// Watches the job `metadata`, and the job `repair` after the census that has filled its queue.
 #[derive(Default)]
 pub(super) struct RepairWatch {
     /// Start of the first pass that is known to have begun after the census.
     pass_started: Option<String>,
+    /// Polls at which a replica was missing, and the job `metadata` was not running.
+    idle_polls: u32,
 }
 
 impl RepairWatch {
+    /// Takes the state of the job `metadata` at one poll. Returns whether it has failed to build the replica for too long.
+    pub(super) fn is_replica_stalled(&mut self, state: &str) -> bool {
+        self.idle_polls += u32::from(state != "running");
+        self.idle_polls > IDLE_POLLS_MAX
+    }
+
     /// Returns whether such a pass has ended. All dates have the same format, so they can be compared as text.
     pub(super) fn has_tried_all(&mut self, jobs: &[Job]) -> bool {
         let find = |name: &str| jobs.iter().find(|job| job.name == name);

@@ -34,3 +34,13 @@ fn only_a_pass_that_began_after_the_census_has_tried_all_blobs() {
     assert!(!has_tried_all("5", "4"));
     assert!(has_tried_all("7", "6"), "the next pass is running already");
 }
+
+#[test]
+fn the_wait_for_a_replica_ends_if_its_attempts_keep_failing() {
+    let mut watch = RepairWatch::default();
+    assert!(!(0..10 * IDLE_POLLS_MAX).any(|_| watch.is_replica_stalled("running")));
+    for _ in 0..IDLE_POLLS_MAX {
+        assert!(!watch.is_replica_stalled("idle") && !watch.is_replica_stalled("running"));
+    }
+    assert!(watch.is_replica_stalled("paused"));
+}

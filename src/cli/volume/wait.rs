@@ -52,6 +52,11 @@ pub(super) fn until_done(
                 display.end();
                 return Ok((labelled, obstacle));
             }
+        } else if progress.job == "metadata" && labelled.volume.state == "active" {
+            if watch.is_replica_stalled(&progress.state) {
+                display.end();
+                return Ok((labelled, Some(RepairObstacle::MissingReplica)));
+            }
         } else if labelled.volume.state == "draining" {
             let status = remote.get::<Status>("/admin/v1/status");
             obstacle = status.ok().and_then(|status| RepairObstacle::of_drain(status.reasons));

@@ -100,6 +100,9 @@ fn two_lost_volumes_are_replaced_one_after_the_other() {
     let ended = process.run(&["volume", "replace", second, second]);
     assert!(ended.code == 0 && !ended.err.contains("not complete"), "{ended:?}");
     assert_eq!(fact(&process, "repair queue"), "empty");
+    let volumes = Api::new(&process).get("/admin/v1/volumes");
+    let voters = volumes["volumes"].as_array().unwrap().iter().filter(|it| it["metadata"]["voter"] == true);
+    assert_eq!(voters.count(), 5, "{volumes}");
     let key = |number| std::fs::read(process.volume(number).join("master-key.hex")).ok();
     wait_for("the master key on the new voter", || {
         key(4).or(key(5)).is_some_and(|copy| Some(copy) == key(0))

@@ -83,9 +83,11 @@ impl AdminState {
         }
         let redundancy = self.backend.redundancy().await?;
         let jobs = self.backend.jobs()?;
+        let lacks_voters = health::lacks_voters(&volumes, self.backend.metadata_replicas_max());
         for volume in &mut volumes {
             let change = volume.id.parse().ok().and_then(|id: VolumeId| changes.get(&id));
-            volume.progress = health::progress(volume, change, &jobs, &redundancy);
+            volume.progress = health::replica_progress(volume, change, &jobs, lacks_voters)
+                .or_else(|| health::progress(volume, change, &jobs, &redundancy));
         }
         Ok(volumes)
     }

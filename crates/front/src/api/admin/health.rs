@@ -260,6 +260,26 @@ pub(super) fn progress(
     }
 }
 
+/// Returns the progress of the job `metadata`, if `volume` has replaced another one and too few replicas vote. It precedes
+/// [`progress`], because the repair can wait for other disks without end.
+pub(super) fn replica_progress(
+    volume: &Volume,
+    change: Option<&ChangeRecord>,
+    jobs: &[Job],
+    lacks_voters: bool,
+) -> Option<Progress> {
+    let is_replacement = volume.state == "active" && change?.kind == ChangeKind::Refill;
+    let metadata = jobs.iter().find(|job| job.name == "metadata")?;
+    (is_replacement && lacks_voters).then(|| job_progress(metadata, false))
+}
+
+/// Returns whether fewer of the volumes that stay have a vote than required. A new replica gets its vote when it is complete.
+pub(super) fn lacks_voters(volumes: &[Volume], replicas_max: usize) -> bool {
+    let staying = volumes.iter().filter(|volume| volume.state == "active" && !volume.replaced_elsewhere);
+    let votes = |volume: &&Volume| volume.metadata.as_ref().is_some_and(|replica| replica.voter);
+    staying.clone().filter(votes).count() < staying.count().min(replicas_max)
+}
+
 /// Returns whether a pass that began after the change has finished. All dates have the same format and
 /// length, so they can be compared as text.
 fn has_finished_since(rebalance: &Job, change: Option<&ChangeRecord>) -> bool {

@@ -182,6 +182,24 @@ fn a_refill_is_done_when_the_repair_queue_is_empty() {
 }
 
 #[test]
+fn a_replacement_waits_until_enough_replicas_vote() {
+    let change = ChangeRecord { kind: ChangeKind::Refill, at: "2026-01-02".to_owned() };
+    let waits = |old: &Volume, metadata, replicas_max| {
+        let new = Volume { metadata, ..volume(3, "/c") };
+        let lacks = lacks_voters(&[volume(1, "/a"), old.clone(), new.clone()], replicas_max);
+        replica_progress(&new, Some(&change), &[job("metadata")], lacks).is_some_and(|it| !it.done)
+    };
+    let (other, mut learner) = (volume(2, "/b"), replica("follower"));
+    learner.voter = false;
+    assert!(waits(&other, None, 3) && waits(&other, Some(learner), 3));
+    assert!(!waits(&other, Some(replica("follower")), 3) && !waits(&other, None, 2));
+    let draining = Volume { state: "draining".to_owned(), ..other.clone() };
+    assert!(waits(&draining, None, 2), "the vote of the old volume does not count");
+    let absent = Volume { health: "absent".to_owned(), metadata: Some(replica("absent")), ..other };
+    assert!(!waits(&absent, Some(replica("follower")), 3), "another failed disk has its own replacement");
+}
+
+#[test]
 fn only_changed_volumes_have_progress() {
     let jobs = [ran("rebalance", "idle", "2026-01-01", "2026-01-02")];
     assert_eq!(progress(&volume(1, "/a"), None, &jobs, &redundancy()), None);
