@@ -1,48 +1,87 @@
 //! Records the damaged entries of the trash that the standby could not get, so that the status of both sites names them.
 //!
 //! The history of a bucket on the standby begins after the newest of them, so each bucket has one row. It lasts as long as its entry.
+//! A damaged row stops nothing. The status names it until the next comparison has ended, which finds every gap again.
 
 use super::Sites;
 use crate::meta::RowKey;
 use crate::meta::keys::SystemRow;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::records::Cursor;
+use crate::meta::records::Empty;
 use crate::meta::transfer;
+use crate::recovery::RecoveryError;
+use crate::recovery::refuse;
 use crate::s3::date;
 use crate::store::Error;
 
 /// Buckets whose gaps are read at once, and that the status names.
 const GAPS_MAX: usize = 20;
 
+/// The content of the row of a gap.
+enum NotedGap {
+    Entry(TrashKey),
+    Damaged,
+}
+
 fn entry_of(gap: &Cursor) -> Option<TrashKey> {
     TrashKey::of_entry(&transfer::decode::<RowKey>(&gap.position)?)
 }
 
 impl Sites<'_> {
-    /// Records that the standby lacks an entry. A site that is handing over cannot write the row.
-    pub(super) async fn note_gap(self, entry: &TrashKey) -> Result<(), Error> {
+    /// Records that the standby lacks an entry. A site that is handing over cannot write the row, so it fails and thereby declines
+    /// the handover. It finds the entry again as the primary, and the next handover passes.
+    pub(super) async fn note_gap(self, entry: &TrashKey) -> Result<(), RecoveryError> {
         let row = SystemRow::SiteGap.key(format!("{:016x}", entry.bucket.0));
-        let known = self.store.metadata.get::<Cursor>(&row).await?.and_then(|gap| entry_of(&gap.record));
-        if known.is_some_and(|known| known.id >= entry.id) || !self.store.role().current().await?.is_primary()
-        {
+        if matches!(self.read_gap(&row).await?, Some(NotedGap::Entry(known)) if known.id >= entry.id) {
             return Ok(());
         }
-        self.store.put_row(row, &Cursor { position: transfer::encode(&entry.entry()) }).await
+        let role = self.store.role().current().await?;
+        if role.is_primary() {
+            let gap = Cursor { position: transfer::encode(&entry.entry()) };
+            return Ok(self.store.put_row(row, &gap).await?);
+        }
+        // Once the standby may have been told to take over, the handover cannot be declined.
+        let term = role.state.map(|state| state.term);
+        if self.site_history().await?.is_some_and(|history| history.handed_over == term) {
+            return Ok(());
+        }
+        refuse(format!(
+            "an entry of {:?} in its trash is damaged, so the standby cannot restore that bucket to a time before {}; to accept \
+             this, repeat the promotion",
+            entry.key,
+            date::iso(entry.id.at)
+        ))
     }
 
     /// Deletes the rows of the gaps whose entries have expired or were emptied.
     pub(super) async fn forget_closed_gaps(self) -> Result<(), Error> {
+        self.forget_gaps(false).await
+    }
+
+    /// Also deletes the damaged rows. A comparison has just ended, and has written the row of each open gap again.
+    pub(super) async fn forget_damaged_gaps(self) -> Result<(), Error> {
+        self.forget_gaps(true).await
+    }
+
+    async fn forget_gaps(self, includes_damaged: bool) -> Result<(), Error> {
         if !self.store.role().current().await?.is_primary() {
             return Ok(());
         }
-        let gaps = self.store.metadata.scan::<Cursor>(SystemRow::SiteGap.row(), None, GAPS_MAX).await?;
-        for (row, gap) in gaps {
-            let entry = match entry_of(&gap.record) {
-                Some(name) => self.store.trash().entry(&name).await?,
-                None => None,
+        let gaps = match self.gaps().await {
+            Err(Error::Metadata(error)) if error.is_undecodable() => return Ok(()),
+            gaps => gaps?,
+        };
+        for (row, revision, gap) in gaps {
+            let is_closed = match gap {
+                NotedGap::Damaged => includes_damaged,
+                NotedGap::Entry(name) => match self.store.trash().entry(&name).await {
+                    Err(Error::Metadata(error)) if error.is_undecodable() => false,
+                    entry => entry?.is_none(),
+                },
             };
-            if entry.is_none() {
-                self.store.delete_row(row, Some(gap.revision)).await?;
+            if is_closed {
+                self.store.delete_row(row, Some(revision)).await?;
             }
         }
         Ok(())
@@ -50,18 +89,50 @@ impl Sites<'_> {
 
     /// Returns one sentence for each bucket with a gap.
     pub(super) async fn describe_gaps(self) -> Result<Vec<String>, Error> {
-        let gaps = self.store.metadata.scan::<Cursor>(SystemRow::SiteGap.row(), None, GAPS_MAX).await?;
-        let entries: Vec<TrashKey> = gaps.iter().filter_map(|(_, gap)| entry_of(&gap.record)).collect();
-        let buckets = entries.iter().map(|entry| entry.bucket).collect();
+        let gaps = match self.gaps().await {
+            Err(Error::Metadata(error)) if error.is_undecodable() => {
+                return Ok(vec![format!("the gaps in the history of the standby are unknown: {error}")]);
+            }
+            gaps => gaps?,
+        };
+        let buckets = gaps.iter().filter_map(|(.., gap)| match gap {
+            NotedGap::Entry(entry) => Some(entry.bucket),
+            NotedGap::Damaged => None,
+        });
+        let buckets = Vec::from_iter(buckets);
         let names = self.store.maintenance().bucket_names(buckets).await?;
-        let describe = |TrashKey { bucket, key, id }: TrashKey| {
-            format!(
+        let describe = |(row, _, gap): (RowKey, u64, NotedGap)| match gap {
+            NotedGap::Entry(TrashKey { bucket, key, id }) => format!(
                 "the standby cannot restore {} to a time before {}, because an entry of {key:?} in the primary's trash is damaged; \
                  use a backup for such times",
                 names.get(&bucket.0).map_or("a deleted bucket", String::as_str),
                 date::iso(id.at)
-            )
+            ),
+            NotedGap::Damaged => format!(
+                "the row {} is damaged, so the standby may lack a part of the history of a bucket; the daily comparison of the \
+                 sites replaces the row",
+                row.describe()
+            ),
         };
-        Ok(entries.into_iter().map(describe).collect())
+        Ok(gaps.into_iter().map(describe).collect())
+    }
+
+    /// Returns the first rows with their revisions. Only a row that is too short to have a revision makes this fail as undecodable.
+    async fn gaps(self) -> Result<Vec<(RowKey, u64, NotedGap)>, Error> {
+        let rows = self.store.metadata.scan::<Empty>(SystemRow::SiteGap.row(), None, GAPS_MAX).await?;
+        let mut gaps = Vec::new();
+        for (row, stored) in rows {
+            if let Some(gap) = self.read_gap(&row).await? {
+                gaps.push((row, stored.revision, gap));
+            }
+        }
+        Ok(gaps)
+    }
+
+    async fn read_gap(self, row: &RowKey) -> Result<Option<NotedGap>, Error> {
+        match self.store.metadata.get::<Cursor>(row).await {
+            Err(Error::Metadata(error)) if error.is_undecodable() => Ok(Some(NotedGap::Damaged)),
+            read => Ok(read?.map(|gap| entry_of(&gap.record).map_or(NotedGap::Damaged, NotedGap::Entry))),
+        }
     }
 }

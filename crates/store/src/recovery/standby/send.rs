@@ -429,6 +429,7 @@ impl SiteSession {
             tracing::info!("the standby has all data");
             store.put_row(recovery::site_progress(), &SiteProgress { is_complete: true, ..progress }).await?;
         }
+        store.sites().forget_damaged_gaps().await?;
         (self.awaits_unsent, self.heartbeat) = (false, None);
         Ok(())
     }

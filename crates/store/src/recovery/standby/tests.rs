@@ -5,7 +5,10 @@ use std::convert::Infallible;
 
 use crate::meta::Transaction;
 use crate::meta::keys;
+use crate::meta::keys::SystemRow;
+use crate::meta::records::Empty;
 use crate::meta::records::Event;
+use crate::meta::records::SiteHistory;
 use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
 use crate::store::ChangeOrigin;
@@ -86,4 +89,42 @@ async fn the_status_names_the_newest_entry_that_the_standby_lacks_until_it_is_go
     fixture.store.empty_trash().await.unwrap();
     sites.forget_closed_gaps().await.unwrap();
     assert!(sites.site_status().await.unwrap().unwrap().gaps.is_empty());
+}
+
+#[tokio::test]
+async fn a_damaged_row_of_a_gap_is_named_and_stops_nothing() {
+    let (fixture, bucket) = with_trash(DAY).await;
+    fixture.put(&bucket, "key", b"content").await;
+    fixture.delete(&bucket, "key").await;
+    take_role(&fixture.store, SiteRole::Primary, Some("http://127.0.0.1:1")).await;
+    let sites = fixture.store.sites();
+    let entry = fixture.store.trash().list(bucket.record.id, "", None, 10).await.unwrap().remove(0).name;
+    for row in [format!("{:016x}", entry.bucket.0), "other".to_owned()] {
+        fixture.store.put_row(SystemRow::SiteGap.key(row), &Empty).await.unwrap();
+    }
+    sites.note_gap(&entry).await.unwrap();
+    sites.forget_closed_gaps().await.unwrap();
+    let gaps = sites.site_status().await.unwrap().unwrap().gaps;
+    assert!(gaps.len() == 2 && gaps[0].contains("\"key\"") && gaps[1].contains("site/gap/other"), "{gaps:?}");
+    sites.forget_damaged_gaps().await.unwrap();
+    assert_eq!(sites.site_status().await.unwrap().unwrap().gaps, gaps[..1]);
+}
+
+#[tokio::test]
+async fn only_a_new_gap_stops_a_handover_that_can_still_be_declined() {
+    let (fixture, bucket) = with_trash(DAY).await;
+    for key in ["earlier", "later"] {
+        fixture.put(&bucket, key, b"content").await;
+        fixture.delete(&bucket, key).await;
+    }
+    let (sites, entries) =
+        (fixture.store.sites(), fixture.store.trash().list(bucket.record.id, "", None, 10).await.unwrap());
+    sites.note_gap(&entries[0].name).await.unwrap();
+    take_role(&fixture.store, SiteRole::Retired, Some("http://127.0.0.1:1")).await;
+    sites.note_gap(&entries[0].name).await.unwrap();
+    let refusal = sites.note_gap(&entries[1].name).await.unwrap_err().to_string();
+    assert!(refusal.contains("\"later\"") && refusal.contains("repeat the promotion"), "{refusal}");
+    let history = SiteHistory { handed_over: Some(1), ..SiteHistory::default() };
+    fixture.store.put_row(SystemRow::SiteHistory.row(), &history).await.unwrap();
+    sites.note_gap(&entries[1].name).await.unwrap();
 }
