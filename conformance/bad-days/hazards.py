@@ -174,7 +174,9 @@ def damaged_object(_: None) -> None:
         true("cannot hand over" in second.type("holdall site promote", code=1), "the refusal")
         until("a write", lambda: first.client().request("PUT", "/photos/damaged")[0] == 200)
         first.await_standby()
-        true("has not handed over" not in second.type("holdall site promote"), "the handover")
+        promoted = second.type("holdall site promote")
+        true("has not handed over" not in promoted, "the handover")
+        true("Restores that were running" in promoted, "the notice about restores")
 
 
 @check("a full standby gets revocations and the deletions that make room, and keeps a moved file")

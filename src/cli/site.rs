@@ -196,6 +196,7 @@ fn promote(remote: &mut AdminClient, options: &RemoteArgs, force: bool) -> anyho
             "This site has lost parts. Keep the data of the other one: as the standby, it repairs them.",
         );
     }
+    text.push("Restores that were running on the other site do not continue. Start them again here.");
     text.push("Backup schedules are not copied. Check those of this site with `holdall backup list`.");
     text.push("To make the other site the standby, run `holdall site add URL` here.");
     options.print(&promotion, text)
