@@ -1,4 +1,4 @@
-//! The id of a running MinIO, and the space on its disks.
+//! The id of a running MinIO, and the space on its disks. Holdall answers the same request with the ids of its volumes.
 
 use serde::Deserialize;
 
@@ -6,7 +6,11 @@ use super::s3_source::S3Source;
 use super::s3_source::ServerKind;
 use super::server::Request;
 use super::server::RequestError;
+use super::server::Server;
 use super::server::retry;
+
+/// Path of the document behind `mc admin info`.
+const INFO: &str = "minio/admin/v3/info";
 
 /// A deployment of MinIO.
 #[derive(Debug, Default, Deserialize)]
@@ -27,6 +31,7 @@ struct MinioNode {
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 struct MinioDrive {
+    uuid: Option<String>,
     major: u32,
     minor: u32,
     totalspace: u64,
@@ -56,9 +61,18 @@ impl S3Source {
         if self.kind() != ServerKind::Minio {
             return Ok(None);
         }
-        match retry(async || self.server.read(Request::new("GET", "", "minio/admin/v3/info")).await).await {
+        match retry(async || self.server.read(Request::new("GET", "", INFO)).await).await {
             Err(error) if error.has_status(403) => Ok(None),
             result => serde_json::from_slice(&result?).map_err(|error| RequestError::Disk(error.to_string())),
         }
+    }
+}
+
+impl Server {
+    /// Returns the ids of the volumes of a Holdall, which has none in shared mode. Returns `None` if it does not show them.
+    pub(crate) async fn volume_ids(&self) -> Option<Vec<String>> {
+        let info = retry(async || self.read(Request::new("GET", "", INFO)).await).await.ok()?;
+        let deployment: MinioDeployment = serde_json::from_slice(&info).ok()?;
+        deployment.servers.into_iter().flat_map(|server| server.drives).map(|drive| drive.uuid).collect()
     }
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use holdall_core::client::ClientError;
+use holdall_core::client::HttpClient;
 use holdall_core::client::S3Client;
 use holdall_core::client::S3Endpoint;
 pub use holdall_core::client::S3Request as Request;
@@ -111,6 +112,11 @@ impl Server {
     /// Returns the server of a connection. This sends no request.
     pub fn new(connection: S3Endpoint, clock: Arc<dyn Clock>) -> Self {
         Self { client: S3Client::new(clock), connection }
+    }
+
+    /// Like [`Self::new`], with other settings of connections.
+    pub(crate) fn with_http(connection: S3Endpoint, http: HttpClient, clock: Arc<dyn Clock>) -> Self {
+        Self { client: S3Client::with_http(http, clock), connection }
     }
 
     /// Returns the URL.

@@ -36,3 +36,20 @@ fn only_imported_settings_are_removed() {
     import();
     assert_eq!(new.get("/data?tagging").status, 200);
 }
+
+#[test]
+fn the_endpoint_and_the_admin_listener_must_belong_to_one_deployment() {
+    let (source, server, other) = (Server::start(), Server::start(), Process::start(1, &[]));
+    source.client_with_bucket("data");
+    let (url, endpoint) = (format!("http://{}", source.address()), format!("http://{}", server.address()));
+    let import = |option: &str| {
+        let arguments = ["import", &url, "--endpoint", &endpoint, option, "--access-key", "environment"];
+        let keys = [("AWS_ACCESS_KEY_ID", ACCESS_KEY), ("AWS_SECRET_ACCESS_KEY", SECRET_KEY)];
+        output_of(other.command(&arguments).envs(keys))
+    };
+    let refused = import("--yes");
+    assert!(refused.code == 1 && refused.err.contains("belongs to another deployment"), "{refused:?}");
+    assert_eq!(server.client().get("/data").status, 404);
+    let objects = import("--objects-only");
+    assert!(objects.err.contains("confirm with --yes"), "{objects:?}");
+}

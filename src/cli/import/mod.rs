@@ -12,6 +12,7 @@ use std::io::IsTerminal as _;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use actix_rt::SystemRunner;
 use anyhow::Context as _;
 use anyhow::bail;
 use clap::Args;
@@ -33,9 +34,13 @@ use crate::import::source::SourceBucket;
 use crate::import::sources::Source;
 use holdall_core::auth::Secret;
 use holdall_core::auth::sign::Credentials;
+use holdall_core::client::HttpClient;
 use holdall_core::client::S3Endpoint;
 use holdall_core::config;
 use holdall_core::sys::clock::SystemClock;
+use holdall_core::tls::ClientFiles;
+use holdall_core::tls::Connector;
+use holdall_front::api::admin::wire::Volumes;
 use holdall_jobs::jobs::Bandwidth;
 use holdall_service::iam::import::entry::ImportStep;
 
@@ -158,6 +163,10 @@ pub(super) fn run(mut args: ImportArgs) -> anyhow::Result<()> {
         system.block_on(rights.read_identities(&copier.source, &args.sides));
     }
     let mut admin = AdminClient::new(&args.remote)?;
+    // Objects alone change nothing through the admin listener.
+    if !args.objects_only {
+        check_one_deployment(&system, &copier.target, &mut admin)?;
+    }
     let mut import = BucketImport::prepare(&system, &copier, args, &mut buckets, &mut admin)?;
     if !is_confirmed(args, import.problems().into_iter().chain(rights.problems()).collect())? {
         bail!("nothing was copied; confirm with --yes");
@@ -172,6 +181,24 @@ pub(super) fn run(mut args: ImportArgs) -> anyhow::Result<()> {
     objects.and(rights.report())
 }
 
+/// Refuses an S3 endpoint and an admin listener that show different volumes. A listener that does not answer is left to the steps
+/// that need it.
+fn check_one_deployment(
+    system: &SystemRunner,
+    target: &Server,
+    admin: &mut AdminClient,
+) -> anyhow::Result<()> {
+    let Some(ids) = system.block_on(target.volume_ids()) else { return Ok(()) };
+    let Ok(Volumes { volumes }) = admin.get::<Volumes>("/admin/v1/volumes") else { return Ok(()) };
+    let are_both_shared = ids.is_empty() && volumes.is_empty();
+    anyhow::ensure!(
+        are_both_shared || volumes.iter().any(|volume| ids.contains(&volume.id)),
+        "the admin listener belongs to another deployment than {}; set --endpoint and --admin-address to the same one",
+        target.endpoint()
+    );
+    Ok(())
+}
+
 impl Sides {
     /// Returns the URL of this server.
     fn endpoint(&self, remote: &RemoteArgs) -> anyhow::Result<String> {
@@ -182,7 +209,14 @@ impl Sides {
     async fn connect(&self, remote: &RemoteArgs, limit: u64, deletes: bool) -> anyhow::Result<Rc<Copier>> {
         let clock = Arc::new(SystemClock);
         let (credentials, endpoint) = (remote.root_credentials()?, self.endpoint(remote)?);
-        let here = Rc::new(Server::new(connection(&endpoint, credentials)?, Arc::clone(&clock) as _));
+        // A given endpoint can be a proxy with another certificate.
+        let ca = if self.endpoint.is_none() { remote.s3_certificate()? } else { None };
+        let http = match ca {
+            Some(_) => HttpClient::new(Connector::new(&ClientFiles { ca, ..ClientFiles::default() })?),
+            None => HttpClient::default(),
+        };
+        let here =
+            Rc::new(Server::with_http(connection(&endpoint, credentials)?, http, Arc::clone(&clock) as _));
         if !S3Source::connect(Rc::clone(&here)).await?.is_holdall() {
             bail!("{endpoint} is not a Holdall server; set its address for S3 requests with --endpoint");
         }

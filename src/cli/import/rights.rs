@@ -11,6 +11,7 @@ use serde_json::Value;
 
 use super::Sides;
 use super::buckets::different_settings;
+use super::check_one_deployment;
 use super::chosen_buckets;
 use super::print_list;
 use crate::cli::human;
@@ -372,6 +373,7 @@ pub(super) fn verify(
     let mut rights = Rights::new(&copier.source, sides, &mut buckets);
     system.block_on(rights.check_buckets(copier, &buckets, ImportStep::Compare))?;
     let mut admin = AdminClient::new(remote)?;
+    check_one_deployment(system, &copier.target, &mut admin)?;
     let settings = different_settings(system, copier, &mut buckets, &mut admin)?;
     if sides.buckets.is_empty() {
         system.block_on(rights.read_identities(&copier.source, sides));

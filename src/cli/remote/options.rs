@@ -86,6 +86,11 @@ impl RemoteArgs {
         Ok(self.server_settings()?.map_or_else(|| DEFAULT_S3_URL.to_owned(), url))
     }
 
+    /// Returns the file with the server's own certificate, which is enough to know it at [`Self::s3_url`].
+    pub(in crate::cli) fn s3_certificate(&self) -> anyhow::Result<Option<PathBuf>> {
+        Ok(self.server_settings()?.and_then(|server| server.tls.certificates.first().cloned()))
+    }
+
     /// Returns the same options for the admin listener of another server.
     pub(in crate::cli) fn at(&self, address: &str) -> anyhow::Result<Self> {
         let config =

@@ -22,6 +22,7 @@ use tempfile::TempDir;
 use crate::harness::client::Client;
 use crate::harness::process::Process;
 use crate::harness::process::argument;
+use crate::harness::process::output_of;
 use crate::harness::raw::RawConnection;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
@@ -254,4 +255,23 @@ fn a_server_without_a_usable_key_does_not_start() {
     config.tls.keys = vec![files.key.clone()];
     let error = holdall::server::start(&config).err().unwrap().to_string();
     assert!(error.contains("encrypted with a password") && error.contains(argument(&files.key)), "{error}");
+}
+
+#[test]
+fn an_import_trusts_the_certificate_in_the_settings_of_its_server() {
+    let (files, source) = (Files::new(), Server::start());
+    source.client_with_bucket("data");
+    let (certificate, key) = (argument(&files.certificate), argument(&files.key));
+    let options = ["--tls-certificate", certificate, "--tls-key", key];
+    let process = Process::start_with(1, &options, &[("HOLDALL_TLS_ADMIN", "false")]);
+    let (config, address) = (files.directory.path().join("holdall.toml"), process.address());
+    let settings =
+        format!("listen.address = '{address}'\ntls.certificate = '{certificate}'\ntls.key = '{key}'\n");
+    fs::write(&config, settings).unwrap();
+    let url = format!("http://{}", source.address());
+    let arguments = ["import", &url, "--config", argument(&config), "--yes", "--access-key", "environment"];
+    let keys = [("AWS_ACCESS_KEY_ID", ACCESS_KEY), ("AWS_SECRET_ACCESS_KEY", SECRET_KEY)];
+    let ended = output_of(process.command(&arguments).envs(keys));
+    assert_eq!(ended.code, 0, "{ended:?}");
+    assert!(process.run_ok(&["bucket", "list"]).contains("data"));
 }
