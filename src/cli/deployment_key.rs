@@ -67,6 +67,7 @@ pub(super) fn run(args: &DeploymentKeyArgs) -> anyhow::Result<()> {
         DeploymentKeyCommand::GiveUp { stopped, confirmation } => give_up(stopped, *confirmation),
         DeploymentKeyCommand::Rotate { volumes, config, keep_root_credentials, confirmation } => {
             let loaded = settings::for_storage(config.as_ref(), vec![("storage.volumes", volumes.clone())])?;
+            server::check_exists(&loaded.config)?;
             confirmation.require(
                 "rotate",
                 "This revokes all sessions and temporary credentials, and orders the certificates from ACME again.",

@@ -13,9 +13,11 @@ use super::remote::RemoteArgs;
 use super::secret;
 use super::terminal::Lines;
 use super::terminal::say;
+use super::user;
 use holdall_core::auth::sign::encoded;
 use holdall_front::api::admin::identity::wire::AccessKey;
 use holdall_front::api::admin::identity::wire::AccessKeys;
+use holdall_front::api::admin::identity::wire::Accounts;
 use holdall_front::api::admin::identity::wire::KeyState;
 use holdall_front::api::admin::identity::wire::NewAccessKey;
 
@@ -111,8 +113,13 @@ pub(super) fn run(args: &KeyArgs) -> anyhow::Result<()> {
             remote.change("POST", &format!("/admin/v1/keys?{account}"), Some(&create.document()?))?
         }
         Command::Delete { key, confirmation } => {
-            confirmation.ask("delete", || {
-                Ok(format!("If the key {key} exists, this deletes it and revokes its sessions."))
+            // The search takes a request for each user, so it must not delay the deletion of a leaked key.
+            confirmation.ask("delete", || match confirmation.dry_run {
+                true => {
+                    let owner = owner_of(&mut remote, key)?;
+                    Ok(format!("This deletes the key {key} of {owner}, and revokes its sessions."))
+                }
+                false => Ok(format!("If the key {key} exists, this deletes it and revokes its sessions.")),
             })?;
             remote.delete(&path_of(key), "")?;
             say!("Deleted the key {key}.");
@@ -135,6 +142,26 @@ pub(super) fn run(args: &KeyArgs) -> anyhow::Result<()> {
         None => format!("The key {id} is {}.", state(&key)).into(),
     };
     args.remote.print(&key, text)
+}
+
+/// Searches all accounts for a key, as its deletion does, and describes its owner.
+fn owner_of(remote: &mut AdminClient, key: &str) -> anyhow::Result<String> {
+    let has_key = |remote: &mut AdminClient, query: &str| {
+        let AccessKeys { keys } = remote.get(&format!("/admin/v1/keys?{query}"))?;
+        anyhow::Ok(keys.iter().any(|listed| listed.access_key == key))
+    };
+    for account in remote.get::<Accounts>("/admin/v1/accounts")?.accounts {
+        let query = format!("account={}", encoded(&account.id));
+        if has_key(remote, &query)? {
+            return Ok(format!("the root user of the account {}", account.name));
+        }
+        for owner in user::all(remote, &query)? {
+            if has_key(remote, &format!("{query}&user={}", encoded(&owner.name)))? {
+                return Ok(owner.arn);
+            }
+        }
+    }
+    anyhow::bail!("there is no key {key}")
 }
 
 impl Create {

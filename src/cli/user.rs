@@ -15,6 +15,7 @@ use holdall_front::api::admin::identity::wire::HandedOverHomes;
 use holdall_front::api::admin::identity::wire::NewUser;
 use holdall_front::api::admin::identity::wire::User;
 use holdall_front::api::admin::identity::wire::Users;
+use holdall_front::api::admin::wire::Bucket;
 
 /// Manage the users of a running server
 #[derive(Debug, Args)]
@@ -128,6 +129,10 @@ pub(super) fn run(args: &UserArgs) -> anyhow::Result<()> {
         Command::HandOver { name, to, confirmation } => {
             confirmation.ask("hand over", || {
                 let heir = arn_of(&mut remote, &account, to)?;
+                // The name can be that of a home without an owner.
+                if remote.get::<Bucket>(&format!("/admin/v1/buckets/{}", encoded(name))).is_err() {
+                    arn_of(&mut remote, &account, name)?;
+                }
                 Ok(format!("This gives any files of {name} to {heir}, and deletes the links that {name} made to them."))
             })?;
             let target = format!("/admin/v1/users/{}/handover?{account}&to={}", encoded(name), encoded(to));
@@ -151,7 +156,8 @@ pub(super) fn run(args: &UserArgs) -> anyhow::Result<()> {
     }
 }
 
-fn all(remote: &mut AdminClient, account: &str) -> anyhow::Result<Vec<User>> {
+/// Returns all users of an account. `account` is the parameter of the query.
+pub(super) fn all(remote: &mut AdminClient, account: &str) -> anyhow::Result<Vec<User>> {
     let (mut all, mut after) = (Vec::new(), String::new());
     loop {
         let page: Users = remote.get(&format!("/admin/v1/users?{account}{after}"))?;

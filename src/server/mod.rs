@@ -122,6 +122,7 @@ pub(crate) use recovery::give_up_master_key;
 pub(crate) use recovery::restore_backup;
 #[doc(hidden)]
 pub use recovery::rotate_deployment_key;
+pub(crate) use storage::check_exists;
 pub(crate) use storage::runtime;
 
 #[doc(hidden)]
@@ -177,7 +178,7 @@ pub fn start_serving(config: &Config) -> Result<(RunningServer, StartupBanner), 
 
 /// Starts a server that refuses all changes and runs no job. It accepts a copy of a shared database.
 pub(crate) fn start_trial(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
-    storage::check_exists(config)?;
+    check_exists(config)?;
     if !config.storage.engines.are_distributed() {
         observe::check_trial(&config.storage.volumes)?;
     }

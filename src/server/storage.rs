@@ -59,7 +59,7 @@ impl EngineAccess {
 }
 
 /// Refuses directories without a volume, for work that must not create a deployment.
-pub(super) fn check_exists(Config { storage, .. }: &Config) -> Result<(), Error> {
+pub(crate) fn check_exists(Config { storage, .. }: &Config) -> Result<(), Error> {
     if storage.engines.are_distributed()
         || storage.volumes.iter().any(|path| Volume::open(Arc::new(RealDisk), path).is_ok())
     {

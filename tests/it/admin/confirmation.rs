@@ -106,3 +106,27 @@ fn a_dry_run_names_the_loss_and_changes_nothing() {
         assert_eq!(process.run(&[&missing[..], &["--dry-run"]].concat()).code, 1, "{missing:?}");
     }
 }
+
+#[test]
+fn a_dry_run_fails_without_its_target() {
+    let process = Process::start(1, &[]);
+    process.run_ok(&["account", "create", "blue"]);
+    process.run_ok(&["user", "create", "ann"]);
+    process.run_ok(&["user", "create", "bob"]);
+    let created = process.run_ok(&["key", "create", "--account", "blue", "--json"]);
+    let created: serde_json::Value = serde_json::from_str(&created).unwrap();
+    let (key, volume, missing) =
+        (created["access_key"].as_str().unwrap(), process.volume(0), process.volume(9));
+    let cases: [(&[&str], i32, &str); 6] = [
+        (&["key", "delete", key], 0, "the root user of the account blue"),
+        (&["key", "delete", "MISSING"], 1, "there is no key MISSING"),
+        (&["user", "hand-over", "bob", "--to", "ann"], 0, "files of bob"),
+        (&["user", "hand-over", "carl", "--to", "ann"], 1, "there is no user carl"),
+        (&["deployment-key", "rotate", argument(&volume)], 0, "revokes all sessions"),
+        (&["deployment-key", "rotate", argument(&missing)], 1, "there is no volume"),
+    ];
+    for (command, code, text) in cases {
+        let ended = process.run(&[command, &["--dry-run"]].concat());
+        assert!(ended.code == code && ended.err.contains(text), "{command:?}: {ended:?}");
+    }
+}
