@@ -61,9 +61,21 @@ impl LastCommit {
         Ok(Some(last))
     }
 
-    /// Writes the number into the first state directory that can be written to. The start has reported it if there is none.
+    /// Writes the number into the first state directory that can be written to. A server without one has said so at its start.
     pub(super) fn record(&self, commit: u64) {
-        let _ = self.directories.iter().any(|directory| self.write(directory, commit).is_ok());
+        let mut reasons = Vec::new();
+        for directory in &self.directories {
+            match self.write(directory, commit) {
+                Ok(()) => return,
+                Err(error) => reasons.push(format!("{}: {error}", directory.join(NAME).display())),
+            }
+        }
+        if !remembered::read(self.disk.as_ref(), &self.directories).is_empty() {
+            tracing::warn!(
+                reasons = reasons.join("; "),
+                "the newest commit cannot be recorded, so the next start may miss a rollback of the volumes; after one, change webdav.fingerprint"
+            );
+        }
     }
 
     fn write(&self, directory: &Path, commit: u64) -> io::Result<()> {

@@ -13,4 +13,5 @@ mod parity;
 #[path = "../../../crates/front/src/api/admin/tests/schema.rs"]
 mod schema;
 mod settings;
+mod state_directory;
 mod terminal;
