@@ -24,6 +24,10 @@ use holdall_front::api::admin::protection::PARITY_REMEDY;
 use holdall_front::api::admin::protection::PoolReport;
 use holdall_store::store::Store;
 
+/// Variables that can have the secret key of the root user.
+const SECRET_VARIABLES: [&str; 4] =
+    ["HOLDALL_SECRET_KEY", "HOLDALL_CREDENTIALS_SECRET_KEY", "MINIO_ROOT_PASSWORD", "MINIO_SECRET_KEY"];
+
 /// Text for standard output. After the first start it contains the secret key, so it must never be logged.
 pub struct StartupBanner {
     /// Database and part store, if several servers share them.
@@ -50,6 +54,8 @@ pub struct StartupBanner {
     schemes: (&'static str, &'static str),
     access_key: String,
     secret_key: Option<String>,
+    /// Name of the environment variable that has the secret key.
+    secret_variable: Option<&'static str>,
     origin: CredentialOrigin,
     /// URL that creates the first administrator.
     invitation: Option<String>,
@@ -84,6 +90,7 @@ impl StartupBanner {
             schemes: schemes(config),
             access_key: root.access_key.clone(),
             secret_key: None,
+            secret_variable: variable_with(root.secret_key.expose(), |name| std::env::var(name).ok()),
             origin: root.origin.clone(),
             invitation: None,
         };
@@ -203,14 +210,16 @@ impl StartupBanner {
     }
 
     /// Returns a shell command that creates a bucket. It contains the secret key only if this start generated
-    /// it. Otherwise the shell reads the key from its file or its environment variable.
+    /// it. Otherwise the shell reads the key from its file or its environment variable, or the operator fills it in.
     fn connect(&self) -> String {
         let secret = match (&self.origin, &self.secret_key) {
             (_, Some(secret)) => secret.clone(),
             (CredentialOrigin::Stored(path) | CredentialOrigin::Generated(path), None) => {
                 format!("\"$(sed -n 's/^secret_key = \"\\(.*\\)\"/\\1/p' {})\"", shell_quote(path))
             }
-            (CredentialOrigin::Configured, None) => "\"$HOLDALL_SECRET_KEY\"".to_owned(),
+            (CredentialOrigin::Configured, None) => self
+                .secret_variable
+                .map_or_else(|| "YOUR_SECRET_KEY".to_owned(), |name| format!("\"${name}\"")),
         };
         format!(
             "AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={secret} AWS_DEFAULT_REGION={} aws --endpoint-url {} s3 \
@@ -316,6 +325,11 @@ impl StartupBanner {
         }
         writeln!(f, "\nCreate a bucket:\n\n  {}\n", self.connect())
     }
+}
+
+/// Returns the name of the variable whose value is this secret.
+fn variable_with(secret: &str, lookup: impl Fn(&str) -> Option<String>) -> Option<&'static str> {
+    SECRET_VARIABLES.into_iter().find(|name| lookup(name).is_some_and(|value| value == secret))
 }
 
 /// Returns the schemes of the S3 and the admin listener.

@@ -27,6 +27,7 @@ fn banner(origin: CredentialOrigin, secret_key: Option<&str>) -> StartupBanner {
         schemes: ("http", "http"),
         access_key: "ROOT".to_owned(),
         secret_key: secret_key.map(str::to_owned),
+        secret_variable: Some("HOLDALL_SECRET_KEY"),
         origin,
     }
 }
@@ -76,6 +77,17 @@ fn the_secret_is_shown_by_the_start_that_made_it_alone() {
     );
     let kept = banner(CredentialOrigin::Stored(path), None).to_string();
     assert!(!kept.contains("wonderful") && kept.contains("/d1/credentials.toml"), "{kept}");
+}
+
+#[test]
+fn the_line_names_only_a_variable_that_has_the_secret() {
+    let line = |secret: &str| {
+        let lookup = |name: &str| (name == "MINIO_ROOT_PASSWORD").then(|| "wonderful".to_owned());
+        let secret_variable = variable_with(secret, lookup);
+        StartupBanner { secret_variable, ..banner(CredentialOrigin::Configured, None) }.connect()
+    };
+    assert!(line("wonderful").contains("AWS_SECRET_ACCESS_KEY=\"$MINIO_ROOT_PASSWORD\" "));
+    assert!(line("from a file").contains("AWS_SECRET_ACCESS_KEY=YOUR_SECRET_KEY "));
 }
 
 #[test]
