@@ -29,6 +29,7 @@ from collections.abc import Callable
 from collections.abc import Iterator
 from collections.abc import Sequence
 
+from census import has_replaced_files
 from ground import Unavailable
 from ground import die_with_parent
 from ground import janitor
@@ -256,6 +257,9 @@ def allocated_by_logs(volumes: list[str]) -> int:
 
 def allocated_at_rest(trial: Trial) -> int:
     """Returns the bytes of all volumes without these logs. A restart first moves all rows of the metadata to their files."""
+    trial.run_job("pack")
+    # The census cannot read compressed blobs, but a pack is never compressed.
+    trial.until("the deletion of the files that packs replace", 120, lambda: not has_replaced_files(trial.volumes), every=0.3)
     trial.server.stop()
     trial.server.start()
     trial.server.stop()

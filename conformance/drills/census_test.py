@@ -1,6 +1,7 @@
 """Tests of the census: it must find each type of loss. The copies are the fixture of format 1, and the tests make the shards."""
 
 import hashlib
+import itertools
 import os
 import pathlib
 import random
@@ -11,6 +12,7 @@ import unittest
 import zlib
 
 import census
+import packs
 import stripes
 from parts import FOOTER
 from parts import block_table
@@ -190,6 +192,77 @@ class Shards(unittest.TestCase):
             path = self.write(6, index, payload)
             self.expect("1 untidy", 1)
             path.unlink()
+
+
+class Packs(unittest.TestCase):
+    """A pack of 4+2 shards with two live members and a deleted one."""
+
+    coding = stripes.Coding(4, 2, 2)
+
+    def setUp(self):
+        work, source = self.enterContext(tempfile.TemporaryDirectory()), random.Random(self.id())
+        self.volumes = [os.path.join(work, str(number)) for number in range(6)]
+        self.bodies = {f"{number:032x}": source.randbytes(400_000) for number in range(3)}
+        self.objects = [(blob, len(body), hashlib.md5(body).hexdigest()) for blob, body in self.bodies.items()][1:]
+
+    def tail(self, blob, payload, owner, kind=(1, 0, 0)):
+        table, md5 = block_table(payload), hashlib.md5(payload).digest() if blob in self.bodies else bytes(16)
+        footer = FOOTER.pack(b"HOLDPART", *kind, 65536, bytes.fromhex(blob), len(payload), len(owner), zlib.crc32(table + owner),
+                             md5, 0, 0, 0)[:-4]
+        return table + owner + footer + struct.pack("<I", zlib.crc32(footer))
+
+    def write(self, pack=BLOB, is_batch=False, spoil=lambda body: body):
+        """Writes the pack with right checksums, and returns its paths."""
+        tails = {blob: self.tail(blob, body, b"\1\1\1b\3key\0") for blob, body in self.bodies.items()}
+        payload = b"".join([*(spoil(body) + tails[blob] for blob, body in self.bodies.items()),
+                            *(packs.ENTRY.pack(bytes.fromhex(blob), len(body), len(tails[blob])) for blob, body in self.bodies.items())])
+        tail, data = self.tail(pack, payload, b"\x81\3\0\0\0"), self.coding.split(payload)
+        files = [(pack, payload + tail)] * 3 if is_batch else [
+            (f"{pack}.4-2-2.{index}", shard + self.tail(pack, shard, bytes([4, 2, 2]) + tail, (2, 1, index)))
+            for index, shard in enumerate(data + stripes.encode(data, 2))]
+        paths = [pathlib.Path(volume, "blobs", pack[:2], name) for volume, (name, _) in zip(self.volumes, files)]
+        for path, (_, content) in zip(paths, files):
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_bytes(content)
+        return paths
+
+    def take(self):
+        return census.take(self.volumes, self.objects)
+
+    def test_any_four_shards_are_enough(self):
+        data = [bytes([number, 7, 255 - number]) for number in range(4)]
+        for shards in itertools.combinations(enumerate(data + stripes.encode(data, 2)), 4):
+            self.assertEqual(stripes.decode(dict(shards), 4), data)
+
+    def test_whole_pack(self):
+        self.write()
+        self.assertTrue(self.take().full(3))
+        self.assertIn("1 × 4+2, 2 objects in packs", self.take().short())
+        (blob,) = census.survey(self.volumes, self.objects)
+        self.assertEqual((len(blob.keys), blob.is_pack, blob.is_moving), (2, True, False))
+
+    def test_missing_and_damaged_data_shards(self):
+        paths = self.write()
+        paths[0].unlink()
+        paths[1].write_bytes(bytes(8) + paths[1].read_bytes()[8:])
+        self.assertEqual(census.shortage(self.volumes, self.objects, 3), 1)
+        self.assertRegex(self.take().short(), "4 of 4.2.*1 damaged$")
+
+    def test_too_few_shards(self):
+        for path in self.write()[:3]:
+            path.unlink()
+        self.assertEqual(len(self.take().absent), 2)
+
+    def test_wrong_members_in_a_sound_pack(self):
+        self.write(spoil=lambda body: body[::-1])
+        self.assertEqual(len(self.take().absent), 2)
+
+    def test_unfinished_pack_beside_its_source(self):
+        self.write("cd" * 16, is_batch=True)
+        self.write()[5].unlink()
+        self.assertTrue(self.take().full(3))
+        self.assertEqual((self.take().copies, self.take().orphans), ({3: 1}, 1))
+        self.assertTrue(census.survey(self.volumes, self.objects)[0].is_moving)
 
 
 if __name__ == "__main__":

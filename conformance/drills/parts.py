@@ -13,6 +13,8 @@ from stripes import parse_name
 FOOTER = struct.Struct("<8sHBBI16sQII16sQII")
 # Format and scheme in the footer. The drills write no compressed files.
 COPY, SHARD = (1, 0), (2, 1)
+# First byte of the owner section of a pack. The number of its members follows.
+PACK_MARK = b"\x81"
 
 
 class Unsound(Exception):
@@ -35,10 +37,12 @@ class Part:
     number: int = 0
     length: int = 0
     table: bytes = b""
+    members: int = 0  # of a pack, which has no owner and no MD5
 
     def describes(self, payload):
         """Returns whether this is the payload of the blob."""
-        return (len(payload), hashlib.md5(payload).hexdigest(), block_table(payload)) == (self.length, self.md5, self.table)
+        md5 = bytes(16) if self.members else hashlib.md5(payload).digest()
+        return (len(payload), md5.hex(), block_table(payload)) == (self.length, self.md5, self.table)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -49,6 +53,11 @@ class Tail:
     md5: bytes
     table: bytes
     owner: bytes
+
+    @property
+    def members(self):
+        """Returns the number of members if this is the tail of a pack, and otherwise 0."""
+        return int.from_bytes(self.owner[1:], "little") if self.owner[:1] == PACK_MARK and len(self.owner) == 5 else 0
 
 
 def read_part(path):
@@ -62,9 +71,23 @@ def read_label(path):
 
 
 def read_payload(path):
-    """Returns the payload of a good file."""
+    """Returns the payload of a file. Raises Unsound unless it has the checksums that follow it."""
     data = pathlib.Path(path).read_bytes()
-    return data[:FOOTER.unpack(data[-FOOTER.size:])[6]]
+    payload = data[:FOOTER.unpack(data[-FOOTER.size:].ljust(FOOTER.size))[6]]
+    if not data.startswith(block_table(payload), len(payload)):
+        raise Unsound("payload damaged")
+    return payload
+
+
+def read_member(blob, path, payload, rest):
+    """Verifies every byte of a member of the pack at `path`."""
+    size = len(payload) + len(rest)
+    try:
+        tail = _tail(rest, blob, (*COPY, 0))
+    except Unsound as reason:
+        return Part(blob, path, size, str(reason))
+    part = Part(blob, path, size, None, "", tail.md5.hex(), *read_owner(tail.owner), tail.length, tail.table)
+    return part if part.describes(payload) else Part(blob, path, size, "payload damaged")
 
 
 def block_table(payload):
@@ -90,13 +113,14 @@ def _read(path, with_payload):
                 data = file.read()
                 digest, payload = hashlib.sha256(data).hexdigest(), memoryview(data)[:length]
                 # A shard has the MD5 of the whole blob, which the census checks.
-                if block_table(payload) != own.table or (not coding and hashlib.md5(payload).digest() != own.md5):
+                if block_table(payload) != own.table or (not coding and not own.members and hashlib.md5(payload).digest() != own.md5):
                     raise Unsound("payload damaged")
     except OSError as reason:
         return Part(blob, path, 0, f"unreadable: {reason.strerror}")
     except Unsound as reason:
         return Part(blob, path, size, str(reason), digest)
-    return Part(blob, path, size, None, digest, whole.md5.hex(), *read_owner(whole.owner), whole.length, whole.table)
+    owner = ("", "", "", 0) if whole.members else read_owner(whole.owner)
+    return Part(blob, path, size, None, digest, whole.md5.hex(), *owner, whole.length, whole.table, whole.members)
 
 
 def _tail(data, blob, kind):

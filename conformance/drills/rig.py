@@ -59,6 +59,7 @@ class Trial:
         self.load = None
         self.volumes = []
         self.replicas = 1
+        self.inline_limit = 0  # the highest one that the server has had
         self.timeout = 30.0
 
     def __enter__(self):
@@ -75,13 +76,16 @@ class Trial:
         finally:
             self.ground.__exit__()
 
-    def serve(self, volumes, *, shape=None, settings=None):
-        """Starts the server with these volumes and creates the bucket."""
+    def serve(self, volumes, *, shape=None, settings=None, fills_metadata=False):
+        """Starts the server with these volumes and creates the bucket. With `fills_metadata`, a parity keeps the higher inline limit."""
         self.volumes = list(volumes)
         self.server = holdall.Server(self.program, self.volumes, os.path.join(self.ground.path, "server.log"))
         # With a small budget, the write buffers and the log of RocksDB fit on small disks. The server then has no read cache
         # unless its size is set.
         self.server.settings = {"HOLDALL_MEMORY_BUDGET": "128MiB", "HOLDALL_READ_CACHE": "32MiB", **(settings or {})}
+        if fills_metadata:
+            self.inline_limit = census.INLINE_BYTES
+            self.server.settings["HOLDALL_INLINE_LIMIT"] = str(self.inline_limit)
         self.set_parity(self.parity)
         self.server.start()
         self.load = Load(self.connect, self.seed, dataclasses.replace(shape or Shape(), sharded=bool(self.outcome.parity)))
@@ -94,6 +98,7 @@ class Trial:
         """Sets the parity for the next start of the server, and for the checks."""
         self.parity = parity
         self.replicas = parity + 1 if parity else min(3, len(self.volumes))
+        self.inline_limit = max(self.inline_limit, census.INLINE_BYTES_WITH_PARITY if parity else census.INLINE_BYTES)
         self.server.settings.pop("HOLDALL_PARITY", None)
         if parity:
             self.server.settings["HOLDALL_PARITY"] = str(parity)
@@ -211,16 +216,22 @@ class Trial:
 
     def census(self, volumes=None):
         """Reads every byte of all volumes."""
-        return census.take(volumes or self.volumes, self.objects())
+        return census.take(volumes or self.volumes, self.objects(), self.inline_limit)
 
     def survey(self):
         """Returns the live blobs with their files."""
         return census.survey(self.volumes, self.objects())
 
+    def pack(self):
+        """Moves all small blobs to packs, and waits until their old files are deleted, which would hide damage to the packs."""
+        self.run_job("pack")
+        self.until("the deletion of the files that packs replace", 120, lambda: not any(blob.is_moving for blob in self.survey()), every=0.3)
+
     def before(self):
         """Takes the census before the fault, which must be complete."""
         if self.parity:  # the last shard of a write may come after the reply
             self.until("the last shards", 30, lambda: all(blob.is_whole(self.replicas) for blob in self.survey()))
+            self.pack()
         taken = self.census()
         self.outcome.census_before = taken.short()
         if not taken.full(self.replicas):
@@ -243,7 +254,7 @@ class Trial:
                 self.until_widened(patience, places)
             self.until_replicated(60)
         except AssertionError as reason:
-            taken = census.take(places, objects)
+            taken = census.take(places, objects, self.inline_limit)
             damaged = [f"{part.path}: {part.fault}" for part in taken.damaged][:5]
             self.outcome.fail(f"{reason}; {taken.short()}; {damaged}")
         self.outcome.repaired_seconds = time.monotonic() - begun
@@ -252,9 +263,16 @@ class Trial:
     def until_widened(self, patience, volumes):
         """Waits until each live blob has the width that equal volumes allow. A write during a fault may have fewer shards."""
         objects = self.objects()
+
+        def widened():
+            left = [blob for blob in census.survey(volumes, objects)
+                    if not (blob.has_width(len(volumes), self.parity) and blob.is_whole(self.replicas))]
+            # A pack of concurrent uploads keeps its copies until enough content has arrived for a merge.
+            if any(blob.is_pack and blob.is_whole(self.replicas) and not blob.files[0].coding for blob in left):
+                self.run_job("pack", patience)
+            return not left
         try:
-            self.until("blobs with their full width", patience, every=0.3, probe=lambda: all(
-                blob.has_width(len(volumes), self.parity) and blob.is_whole(self.replicas) for blob in census.survey(volumes, objects)))
+            self.until("blobs with their full width", patience, widened, every=0.3)
         except AssertionError as reason:
             if not self.server.running():
                 raise
@@ -285,7 +303,7 @@ class Trial:
         outcome.check = self.check(places)
         if outcome.check.get("bad"):
             outcome.fail(f"check --deep: {outcome.check['bad']}")
-        taken = census.take(places, objects)
+        taken = census.take(places, objects, self.inline_limit)
         outcome.census_after = taken.short()
         if full and not taken.full(self.replicas):
             outcome.fail(f"census after: {taken.short()}; {[part.fault for part in taken.damaged][:5]}")

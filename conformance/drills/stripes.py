@@ -73,6 +73,23 @@ def quotients(divisor: int) -> bytes:
     return bytes(multiply(value, inverse) for value in range(256))
 
 
+def decode(shards: dict[int, bytes], data: int) -> list[bytes]:
+    """Returns the data shards from as many shards by index. Zeros fill them up to the length of the longest one."""
+    size = max(map(len, shards.values()))
+    # Each row has the factors of the data shards, followed by their sum.
+    rows = [bytes(int(index == column) if index < data else quotients(index ^ column)[1] for column in range(data))
+            + shard.ljust(size, b"\0") for index, shard in sorted(shards.items())]
+    for column in range(data):
+        pivot = rows.pop(next(at for at in range(column, len(rows)) if rows[at][column]))
+        pivot = pivot.translate(quotients(pivot[column]))
+        for at, row in enumerate(rows):
+            if row[column]:
+                scaled = pivot.translate(quotients(quotients(row[column])[1]))
+                rows[at] = (int.from_bytes(row) ^ int.from_bytes(scaled)).to_bytes(len(row))
+        rows.insert(column, pivot)
+    return [row[data:] for row in rows[:data]]
+
+
 def encode(data: Sequence[bytes], parity: int) -> list[bytes]:
     """Returns the parity shards, which are as long as the first data shard. Missing bytes of the others count as zeros."""
     shards = []

@@ -24,7 +24,7 @@ def a_quarter(trial):
     objects, idle, cycles = (600, 600 if trial.parity else 300, 1) if trial.short else (10_000, 600, 20)
     volumes = trial.directories()
     # With a small budget, the metadata has many files.
-    trial.serve(volumes, shape=Shape(writers=4, keys=40), settings={"HOLDALL_MEMORY_BUDGET": "64MiB"})
+    trial.serve(volumes, shape=Shape(writers=4, keys=40), settings={"HOLDALL_MEMORY_BUDGET": "64MiB"}, fills_metadata=True)
     trial.load.lay_base(objects, BODY_BYTES)
     trial.before()
     needed = _needed(trial, idle)

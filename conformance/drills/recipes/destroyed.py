@@ -68,8 +68,7 @@ def _until_refilled(trial, fresh, octets, begun):
 
     def full():
         if trial.parity:  # the repair of a narrow blob may choose another volume
-            return _queue(trial) == 0 and all(blob.is_whole(trial.replicas) for blob in trial.survey()
-                                              if blob.keys[0].startswith("base/"))
+            return _queue(trial) == 0 and all(blob.is_whole(trial.replicas) for blob in trial.survey() if blob.holds("base/"))
         done = subprocess.run(["du", "-sb", root], capture_output=True, check=False).stdout.split()
         return done and int(done[0]) >= octets * 0.97 and _queue(trial) == 0
     trial.until("the refill of the replaced volume", 300, full, every=0.1)

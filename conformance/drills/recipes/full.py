@@ -159,7 +159,7 @@ def _fill(trial, systems, turn, foreign):
     ballast = [path for system in systems for path in _use_up_space(system)] if foreign else []
     if foreign:  # nothing can be written now, inline or not; nothing may be acknowledged and lost
         for number in range(5):
-            writer.put(f"fill/{turn}/none{number}", 5_000 if number % 2 else 50_000)
+            writer.put(f"fill/{turn}/none{number}", 3_000 if number % 2 else 50_000)
     return ballast
 
 

@@ -43,7 +43,7 @@ def flip(path, random):
 def _begin(trial, count=None):
     volumes = trial.directories()
     # With a small budget, rows are written to files early, so there is something to damage.
-    trial.serve(volumes, shape=Shape(writers=4, keys=40, moves=MOVES), settings={"HOLDALL_MEMORY_BUDGET": "64MiB"})
+    trial.serve(volumes, shape=Shape(writers=4, keys=40, moves=MOVES), settings={"HOLDALL_MEMORY_BUDGET": "64MiB"}, fills_metadata=True)
     trial.load.lay_base(count or (300 if trial.short else 3000), 9_000)
     trial.before()
     trial.until_replicated()

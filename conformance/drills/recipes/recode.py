@@ -54,7 +54,7 @@ def _finish_recode(trial: Trial) -> None:
     except AssertionError as reason:
         raise AssertionError(f"{reason}: {trial.census().short()}; {trial.admin('GET', 'jobs/recode')}") from reason
     trial.until_repaired()
-    taken = census.take(trial.volumes, trial.load.inspect())
+    taken = census.take(trial.volumes, trial.load.inspect(), trial.inline_limit)
     trial.outcome.figure(f"parity {trial.parity}: {taken.short()}")
     if not taken.full(trial.replicas) or _unconverted(trial, trial.objects()):
         trial.outcome.fail(f"after the recoding to parity {trial.parity}: {taken.short()}")
@@ -157,7 +157,7 @@ def drain_and_replace(trial: Trial) -> None:
             trial.volumes.remove(old)
             # The volume is gone, and nothing may be missing without it.
             short = [blob.keys for blob in trial.survey()
-                     if blob.keys[0].startswith("base/") and census.protection(blob.files) < trial.replicas]
+                     if blob.holds("base/") and census.protection(blob.files) < trial.replicas]
         if short:
             trial.outcome.fail(f"the volume was removed while {len(short)} blobs needed it: {short[:3]}")
         trial.until_repaired()
