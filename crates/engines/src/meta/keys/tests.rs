@@ -146,7 +146,7 @@ fn a_migration_moves_what_administrators_have_set() {
 fn a_migration_moves_each_documented_system_row_unless_it_belongs_to_the_engine() {
     let staying = "format commit epoch deployment mark-request server roster changed part-store lease event-delivery \
                    sequencer listeners job-request migration location recode volume-labels app-grant \
-                   daily-totals bucket-index bucket-index-complete";
+                   daily-totals bucket-index bucket-index-complete packed pack pack-member pack-queue pack-garbage";
     let table =
         include_str!("../../../../../docs/internals/format.md").split("| row in `system` |").nth(1).unwrap();
     let rows: Vec<&str> = table

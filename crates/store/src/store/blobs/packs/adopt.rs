@@ -49,10 +49,9 @@ impl BlobMaintenance<'_> {
                 continue;
             }
             let from = volumes.packed(blob).await?.map(|row| row.record.pack);
-            match volumes.open_content(blob, 0, true).await {
-                Ok(Some(_)) => continue,
-                Ok(None) | Err(Error::Damaged { .. }) => {}
-                Err(error) => return Err(error),
+            // An unreachable volume may still have the blob. But moving it to a verified copy loses nothing.
+            if let Ok(Some(_)) = volumes.open_content(blob, 0, true).await {
+                continue;
             }
             match reader.member(entry).await {
                 Ok(member) => {
