@@ -15,9 +15,9 @@ impl BlobMaintenance<'_> {
     pub(in crate::store) async fn adopt_pack(self, pack: BlobId) -> Result<bool, Error> {
         let has_all_volumes = self.store.local_volumes.members().slots().iter().all(|slot| slot.answers());
         let (bytes, moves) = match self.lost_members_of(pack).await {
-            // Its members are unknown. It is usually the rest of an interrupted write, but any blob that awaits repair may be in it.
+            // Its members are unknown. It is usually the rest of an interrupted write, but a lost blob may be in it.
             Err(Error::Damaged { .. }) => {
-                return Ok(!has_all_volumes || !self.repairs(None, 1).await?.is_empty());
+                return Ok(!has_all_volumes || Box::pin(self.redundancy()).await?.lost > 0);
             }
             Err(_) if !has_all_volumes => return Ok(true),
             found => found?,

@@ -10,6 +10,8 @@ use crate::base::BlobId;
 use crate::meta::RowKey;
 use crate::meta::keys;
 use crate::meta::keys::SystemRow;
+use crate::meta::keys::packs;
+use crate::meta::records::Empty;
 use crate::meta::records::MemberLength;
 use crate::meta::records::Pack;
 use crate::meta::records::PackState;
@@ -149,10 +151,15 @@ impl PackPass {
             self.backlog.garbage_bytes += pack.garbage_bytes();
             self.backlog.waiting_blobs +=
                 u64::from(pack.live_members) * u64::from(pack.state == PackState::Batch);
-            match pack.live_members {
+            // After a crash, the count can include uploads that were never committed, and members that have moved.
+            let candidate = self.policy.of_pack(id, pack);
+            let may_be_empty = candidate.is_some() || pack.garbage_since.is_some();
+            let first = || blobs.store.metadata.scan::<Empty>(packs::members(id), None, 1);
+            if pack.live_members == 0 || may_be_empty && first().await?.is_empty() {
                 // Its space comes back even if no pack can be written.
-                0 => empty.push(id),
-                _ => self.plan(blobs, self.policy.of_pack(id, pack)).await?,
+                empty.push(id);
+            } else {
+                self.plan(blobs, candidate).await?;
             }
         }
         blobs.recount_packs(&empty).await?;
