@@ -339,6 +339,21 @@ impl Database {
         }
     }
 
+    /// Returns the length of the tables that a compaction has replaced, and that are not deleted yet.
+    pub(super) fn obsolete_bytes(&self) -> Result<u64, Error> {
+        self.property(ColumnFamily::System, "rocksdb.obsolete-sst-files-size")
+    }
+
+    /// Deletes the inputs of compactions that were being read when those ended. RocksDB would keep them until its next flush or
+    /// compaction, which an idle server never has. It also looks for such files when a retention ends.
+    pub(super) fn delete_obsolete_files(&self) -> Result<(), Error> {
+        if !self.retains_files() && self.obsolete_bytes()? > 0 {
+            self.retain_files()?;
+            self.release_files();
+        }
+        Ok(())
+    }
+
     /// Returns whether another replica is being built from this one, which needs the old logs.
     pub(super) fn retains_files(&self) -> bool {
         self.retentions.load(Ordering::Relaxed) > 0

@@ -1,4 +1,4 @@
-//! Periodic work on the files of an open replica: old logs, tombstones, deleted bodies and the reserve.
+//! Periodic work on the files of an open replica: old logs and tables, tombstones, deleted bodies and the reserve.
 
 use std::time::Duration;
 use std::time::Instant;
@@ -30,6 +30,7 @@ impl FileUpkeep {
     /// Does one round, in which a task that fails stops no other. Returns whether the disk space for a start on a full disk is reserved.
     pub(super) fn run(&mut self, database: &Database, setup: &Setup, set: &ReplicaSet, now: Instant) -> bool {
         let outcome = logs::prune(&RealDisk, database)
+            .and(database.delete_obsolete_files())
             .and(self.garbage.update(database))
             .and(database.flush_if_room(setup));
         let reserved = space::keep_reserve(&RealDisk, &database.path)

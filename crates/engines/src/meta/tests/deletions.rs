@@ -1,5 +1,8 @@
 //! Deleted rows cost neither time nor space for long, although nothing else is written.
 
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering;
+
 use bytes::Bytes;
 use rocksdb::WaitForCompactOptions;
 use rocksdb::perf::PerfContext;
@@ -9,6 +12,9 @@ use rocksdb::perf::set_perf_stats;
 
 use super::*;
 use crate::base::BlobId;
+use crate::base::Timestamp;
+use crate::meta::db::Database;
+use crate::meta::db::Setup;
 use crate::meta::tombstones::TombstoneRemoval;
 use crate::meta::upkeep::FileUpkeep;
 use crate::sys::disk::Disk as _;
@@ -88,7 +94,7 @@ fn upkeep_that_keeps_failing_is_reported_until_it_works() {
     let directory = tempfile::tempdir().unwrap();
     let meta = open(&directory);
     let (database, mut upkeep, start) = (database(&meta), FileUpkeep::default(), timer::now());
-    let setup = crate::meta::db::Setup::new(&options(), 1, crate::base::Timestamp::from_secs(1));
+    let setup = Setup::new(&options(), 1, Timestamp::from_secs(1));
     let mut failure_after = |seconds| {
         let now = start + Duration::from_secs(seconds);
         upkeep.run(&database, &setup, &meta.set, now);
@@ -101,4 +107,36 @@ fn upkeep_that_keeps_failing_is_reported_until_it_works() {
     assert!(failure_after(30).unwrap().contains("archive"));
     RealDisk.remove(&unreadable).unwrap();
     assert_eq!(failure_after(32), None);
+}
+
+#[test]
+fn tables_that_were_read_during_their_compaction_are_deleted() {
+    let (directory, setup) =
+        (tempfile::tempdir().unwrap(), Setup::new(&options(), 1, Timestamp::from_secs(1)));
+    let database = Database::open(&directory.path().join("meta"), 0, &setup).unwrap();
+    let (db, family, is_done) =
+        (&database.db, database.family(ColumnFamily::Outbox).unwrap(), AtomicBool::new(false));
+    let tables =
+        || RealDisk.list(&database.path).unwrap().iter().filter(|name| name.ends_with(".sst")).count();
+    // The loop ends with the first compaction whose end a read has overlapped.
+    while database.obsolete_bytes().unwrap() == 0 {
+        is_done.store(false, Ordering::Relaxed);
+        db.put_cf(family, "slow to read", vec![1; 16 << 20]).unwrap();
+        db.flush_cf(family).unwrap();
+        std::thread::scope(|scope| {
+            scope.spawn(|| {
+                while !is_done.load(Ordering::Relaxed) {
+                    database
+                        .db
+                        .get_pinned_cf(database.family(ColumnFamily::Outbox).unwrap(), "slow to read")
+                        .unwrap();
+                }
+            });
+            db.compact_range_cf(family, None::<&[u8]>, None::<&[u8]>);
+            is_done.store(true, Ordering::Relaxed);
+        });
+    }
+    assert!(tables() > db.live_files().unwrap().len());
+    database.delete_obsolete_files().unwrap();
+    assert_eq!(tables(), db.live_files().unwrap().len());
 }
