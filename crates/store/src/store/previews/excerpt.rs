@@ -71,7 +71,7 @@ impl PreviewStore<'_> {
             return Ok(false);
         };
         let lifetime = preview.record.expires.map(|expires| expires.since(self.store.now()));
-        self.put(PreviewName { fingerprint, ..PreviewName::of_folder(bucket, &folder) }, &json, lifetime)
-            .await
+        let name = PreviewName { fingerprint, ..PreviewName::of_folder(bucket, &folder) };
+        self.put_over(Some(preview.record.salt), name, &json, lifetime).await
     }
 }

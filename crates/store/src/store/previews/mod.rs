@@ -6,6 +6,7 @@
 //! - The preview of a folder, its [`excerpt`], has no version. Its reader checks whether it is outdated.
 //! - The preview of an encrypted version is encrypted with the data key of that version.
 //! - A description, its chunks and the total change in one commit, which requires that the total is unchanged.
+//! - A sweep deletes or replaces only the preview that it has examined, never one that a request has stored since.
 
 pub mod excerpt;
 mod sweep;
@@ -23,6 +24,7 @@ use crate::crypto::BodyKey;
 use crate::crypto::DataKey;
 use crate::crypto::Sealing;
 use crate::meta::RowKey;
+use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::keys::SystemRow;
@@ -65,6 +67,13 @@ pub struct PreviewName<'a> {
     source: RowKey,
     fingerprint: String,
     data_key: Option<&'a DataKey>,
+}
+
+/// A row whose preview is deleted or replaced.
+struct OldPreview {
+    row: RowKey,
+    /// The salt of the preview that was examined; `None` for whichever the row has.
+    salt: Option<[u8; 16]>,
 }
 
 impl PreviewSubject<'_> {
@@ -112,15 +121,23 @@ impl PreviewStore<'_> {
     /// Returns a preview, if it is stored and intact. An empty one means that the file has none.
     pub async fn get<'k>(self, name: impl Into<PreviewName<'k>>) -> Result<Option<Vec<u8>>, Error> {
         let PreviewName { row, data_key, .. } = name.into();
-        let Some(preview) = self.store.metadata.get::<StoredPreview>(&row).await? else { return Ok(None) };
-        if preview.record.bytes == 0 {
-            return Ok(Some(Vec::new()));
+        let mut unreadable = None;
+        // If a preview is replaced while it is read, its chunks are gone, and the row has another salt.
+        while let Some(Stored { record: preview, .. }) =
+            self.store.metadata.get::<StoredPreview>(&row).await?
+            && unreadable.replace(preview.salt) != Some(preview.salt)
+        {
+            if preview.bytes == 0 {
+                return Ok(Some(Vec::new()));
+            }
+            if let Some(content) = self.content(&preview).await? {
+                return Ok(match data_key {
+                    Some(key) => decrypted(content, &key.body_key(&preview.salt)),
+                    None => Some(content),
+                });
+            }
         }
-        let Some(content) = self.content(&preview.record).await? else { return Ok(None) };
-        Ok(match data_key {
-            Some(key) => decrypted(content, &key.body_key(&preview.record.salt)),
-            None => Some(content),
-        })
+        Ok(None)
     }
 
     /// Returns the stored bytes of a preview, if they are intact.
@@ -146,10 +163,20 @@ impl PreviewStore<'_> {
         content: &[u8],
         lifetime: Option<Duration>,
     ) -> Result<bool, Error> {
+        self.put_over(None, name.into(), content, lifetime).await
+    }
+
+    /// With `examined`, this also returns `false` if the row no longer has the preview with that salt.
+    async fn put_over(
+        self,
+        examined: Option<[u8; 16]>,
+        PreviewName { row, source, fingerprint, data_key }: PreviewName<'_>,
+        content: &[u8],
+        lifetime: Option<Duration>,
+    ) -> Result<bool, Error> {
         if content.len() > PREVIEW_BYTES_MAX || !self.store.parts.has_room_for_caches() {
             return Ok(false);
         }
-        let PreviewName { row, source, fingerprint, data_key } = name.into();
         let (mut content, mut salt) = (content.to_vec(), [0; 16]);
         self.store.entropy.fill(&mut salt);
         if let Some(key) = data_key.filter(|_| !content.is_empty()) {
@@ -165,7 +192,8 @@ impl PreviewStore<'_> {
             checksum: crc32fast::hash(&content),
             expires: lifetime.map(|lifetime| self.store.now().plus(lifetime)),
         };
-        self.replace(std::slice::from_ref(&row), Some((&row, &preview, &content))).await
+        let old = OldPreview { row: row.clone(), salt: examined };
+        self.replace(&[old], Some((&row, &preview, &content))).await
     }
 
     /// Returns the bytes that all previews count for.
@@ -173,10 +201,10 @@ impl PreviewStore<'_> {
         Ok(self.total().await?.0.stored)
     }
 
-    /// Deletes previews, and adds one with its content. Returns `false` if that would exceed the limit.
+    /// Deletes previews, and adds one with its content. Returns `false` if that would exceed the limit, or replace a newer one.
     async fn replace(
         self,
-        old: &[RowKey],
+        old: &[OldPreview],
         new: Option<(&RowKey, &StoredPreview, &[u8])>,
     ) -> Result<bool, Error> {
         let counter = SystemRow::PreviewTotal.row();
@@ -185,11 +213,14 @@ impl PreviewStore<'_> {
             retry.next_attempt().await?;
             let ((mut total, revision), mut transaction) = (self.total().await?, Transaction::new());
             transaction.expect_unchanged(counter.clone(), revision);
-            for (row, preview) in
-                old.iter().zip(self.store.metadata.get_all::<StoredPreview>(old.to_vec()).await?)
-            {
-                let Some(preview) = preview else { continue };
-                chunk_rows(&preview.record).chain([row.clone()]).for_each(|row| transaction.delete(row));
+            let rows = old.iter().map(|old| old.row.clone()).collect();
+            for (old, preview) in old.iter().zip(self.store.metadata.get_all::<StoredPreview>(rows).await?) {
+                let is_examined = old.salt.is_none() || old.salt == preview.as_ref().map(|it| it.record.salt);
+                if !is_examined && new.is_some() {
+                    return Ok(false);
+                }
+                let Some(preview) = preview.filter(|_| is_examined) else { continue };
+                chunk_rows(&preview.record).chain([old.row.clone()]).for_each(|row| transaction.delete(row));
                 total.stored = total.stored.saturating_sub(counted_bytes(&preview.record));
                 total.deleted += counted_bytes(&preview.record);
             }

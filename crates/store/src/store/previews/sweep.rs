@@ -2,6 +2,7 @@
 
 use futures_util::future::join_all;
 
+use super::OldPreview;
 use super::PreviewStore;
 use super::excerpt::is_excerpt;
 use super::fingerprint;
@@ -84,14 +85,23 @@ impl PreviewStore<'_> {
                 Ok(SweptPreviews { deleted: 0, next: None })
             };
         }
+        self.sweep_rows(page, bytes > self.bytes_max / 8 * 7, is_thorough).await
+    }
+
+    async fn sweep_rows(
+        self,
+        page: Vec<(RowKey, Stored<StoredPreview>)>,
+        is_crowded: bool,
+        is_thorough: bool,
+    ) -> Result<SweptPreviews, Error> {
         let versions =
             self.sources(page.iter().map(|(_, preview)| preview.record.source.clone()).collect()).await;
-        let (is_crowded, now) = (bytes > self.bytes_max / 8 * 7, self.store.now());
+        let now = self.store.now();
         let (next, mut lots, mut due) =
             (page.get(PAGE - 1).map(|(row, _)| row.clone()), [0; PAGE], Vec::new());
         self.store.entropy.fill(&mut lots);
         for (((row, preview), version), lot) in page.into_iter().zip(versions).zip(lots) {
-            let is_excerpt = is_excerpt(&preview.record);
+            let (is_excerpt, salt) = (is_excerpt(&preview.record), Some(preview.record.salt));
             if !is_excerpt
                 && version.is_none_or(|version| fingerprint(&version.record) != preview.record.fingerprint)
                 || preview.record.expires.is_some_and(|expires| expires <= now)
@@ -99,7 +109,7 @@ impl PreviewStore<'_> {
                 || is_excerpt && !self.prune_or_warning(&row, preview).await
                 || is_thorough && !self.rewrite(&row).await?
             {
-                due.push(row);
+                due.push(OldPreview { row, salt });
             }
         }
         if !due.is_empty() {
@@ -125,8 +135,9 @@ impl PreviewStore<'_> {
         if content.is_empty() || self.store.is_distributed() {
             return Ok(!content.is_empty());
         }
+        let old = OldPreview { row: row.clone(), salt: Some(preview.salt) };
         Ok(self.store.parts.has_room_for_caches()
-            && self.replace(std::slice::from_ref(row), Some((row, preview, &content))).await?)
+            && self.replace(&[old], Some((row, preview, &content))).await?)
     }
 
     /// Returns the stored bytes of a preview, or none if they cannot be read.
@@ -150,3 +161,7 @@ impl PreviewStore<'_> {
         }
     }
 }
+
+#[cfg(test)]
+#[path = "sweep_tests.rs"]
+mod tests;
