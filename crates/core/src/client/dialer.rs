@@ -32,20 +32,24 @@ const REPLY_BYTES_MAX: usize = 16 << 10;
 pub(super) struct Dialer {
     pub(super) tls: Connector,
     pub(super) proxies: Proxies,
-    /// Refuses this machine and private networks. A proxy resolves names itself, and must filter their addresses.
+    /// Refuses this machine and private networks, also behind a proxy.
     pub(super) is_public_only: bool,
 }
 
 impl Dialer {
     /// Connects to a server. Without TLS, a proxy gets the requests themselves, so there is no tunnel.
     pub(super) async fn connect(&self, uses_tls: bool, host: &str, port: u16) -> io::Result<DialedSocket> {
-        let address = format!("{host}:{port}");
+        let mut address = format!("{host}:{port}");
         let proxy = self.proxies.choose(uses_tls, host, port).map_err(io::Error::other)?;
         let mut stream = match proxy {
-            None if self.is_public_only => connect_public(&address).await?,
+            None if self.is_public_only => TcpStream::connect(&*public_addresses(&address).await?).await?,
             None => TcpStream::connect(&address).await?,
-            Some(_) if self.is_public_only && is_private_literal(&address) => return Err(not_public()),
-            Some(proxy) => TcpStream::connect(&proxy.address).await.map_err(|error| proxy.failure(&error))?,
+            Some(proxy) => {
+                if self.is_public_only {
+                    address = public_end_of_tunnel(uses_tls, &address).await?.to_string();
+                }
+                TcpStream::connect(&proxy.address).await.map_err(|error| proxy.failure(&error))?
+            }
         };
         stream.set_nodelay(true)?;
         if !uses_tls {
@@ -58,19 +62,27 @@ impl Dialer {
     }
 }
 
-/// Connects to one of the public addresses of a server. Its name is resolved only once, because a second answer could differ.
-async fn connect_public(address: &str) -> io::Result<TcpStream> {
-    let public: Vec<SocketAddr> =
-        lookup_host(address).await?.filter(|found| is_public_address(found.ip())).collect();
-    if public.is_empty() { Err(not_public()) } else { TcpStream::connect(public.as_slice()).await }
+/// Returns at least one public address of a server. Its name must not be resolved again, because a second answer could differ.
+async fn public_addresses(address: &str) -> io::Result<Vec<SocketAddr>> {
+    let public = Vec::from_iter(lookup_host(address).await?.filter(|found| is_public_address(found.ip())));
+    if public.is_empty() { Err(forbidden("the server has no public address")) } else { Ok(public) }
 }
 
-fn is_private_literal(address: &str) -> bool {
-    address.parse::<SocketAddr>().is_ok_and(|address| !is_public_address(address.ip()))
+/// Returns the address that a proxy gets instead of a name. IPv4 is preferred, because the proxy may have no other route.
+async fn public_end_of_tunnel(uses_tls: bool, address: &str) -> io::Result<SocketAddr> {
+    if !uses_tls {
+        return Err(forbidden("without TLS, the proxy would choose the address"));
+    }
+    let unresolved = |error: io::Error| {
+        io::Error::new(error.kind(), format!("{error}; its address is checked here, also with a proxy"))
+    };
+    let mut public = public_addresses(address).await.map_err(unresolved)?;
+    public.sort_by_key(SocketAddr::is_ipv6);
+    Ok(public[0])
 }
 
-fn not_public() -> io::Error {
-    io::Error::new(io::ErrorKind::PermissionDenied, "the server has no public address")
+fn forbidden(reason: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::PermissionDenied, reason)
 }
 
 impl Proxy {

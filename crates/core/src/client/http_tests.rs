@@ -76,3 +76,22 @@ async fn a_public_client_does_not_connect_to_this_machine() {
     // The server accepts one connection, so it has had none.
     assert_eq!(client.fetch_document(&url, get).await.unwrap().body, "ok");
 }
+
+#[actix_rt::test]
+async fn a_public_client_gives_its_proxy_only_a_checked_address() {
+    let proxy = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = proxy.local_addr().unwrap().to_string();
+    let proxies = Proxies::read(|name| name.starts_with("HTTP").then(|| url.clone()));
+    let dialer = Dialer { tls: Connector::outgoing().unwrap(), proxies, is_public_only: true };
+    // The resolver reads a decimal number as an IPv4 address: 10.0.0.1, and 11.0.0.1 below.
+    for (uses_tls, host) in [(true, "10.0.0.1"), (true, "167772161"), (false, "11.0.0.1")] {
+        let refused = dialer.connect(uses_tls, host, 443).await.unwrap_err();
+        assert_eq!(refused.kind(), std::io::ErrorKind::PermissionDenied, "{host}");
+    }
+    let first_request = std::thread::spawn(move || {
+        let mut request = [0; 21];
+        proxy.accept().unwrap().0.read_exact(&mut request).map(|()| request).unwrap()
+    });
+    dialer.connect(true, "184549377", 443).await.unwrap_err();
+    assert_eq!(&first_request.join().unwrap(), b"CONNECT 11.0.0.1:443 ");
+}
