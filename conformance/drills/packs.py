@@ -56,9 +56,11 @@ def _payload(files: Sequence[Part]) -> bytes | None:
 
 
 def _split(pack: Part, payload: bytes) -> list[Member]:
-    """Returns the members; none unless they fill the bytes before the index."""
+    """Returns the members; none unless the entries fill the bytes before the index."""
     members, at, end = [], 0, len(payload) - pack.members * ENTRY.size
     for blob, length, rest in ENTRY.iter_unpack(payload[end:]) if end >= 0 else ():
-        members.append(Member(read_member(blob.hex(), pack.path, payload[at:at + length], payload[at + length:at + length + rest]), at))
+        # An entry without a rest is a gap.
+        if rest:
+            members.append(Member(read_member(blob.hex(), pack.path, payload[at:at + length], payload[at + length:at + length + rest]), at))
         at += length + rest
     return members if at == end else []

@@ -23,6 +23,7 @@ use holdall_engines::meta::records::Pack;
 use holdall_engines::meta::records::PackState;
 use holdall_engines::meta::records::PackedBlob;
 use holdall_engines::meta::records::ReclaimTask;
+use holdall_engines::volume::PackEntry;
 use holdall_engines::volume::Volume;
 use holdall_store::store::place_of;
 
@@ -80,7 +81,7 @@ fn add_pack(
         new.extend((!has_files).then_some(FoundBlob { copies: batch.copies, ..found }));
     }
     batch.add(new, rebuilt)?;
-    commit_places(batch, pack, entries.last().map_or(0, |last| last.tail().end), &places)
+    commit_places(batch, pack, entries.iter().map(PackEntry::bytes).sum(), &places)
 }
 
 /// Writes the rows of a pack with `bytes` of members, and of those members that have got a reference.

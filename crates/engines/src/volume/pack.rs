@@ -4,13 +4,16 @@
 //!   payload   member | member | … | index
 //!   member    payload, block table, owner section and footer, exactly as in a copy of that blob
 //!   index     for each member: id (16) | length of its payload (4) | length of the rest (4)
-//!   owner     mark (1) | number of members (4)
+//!   owner     mark (1) | number of entries in the index (4)
 //! ```
+//!
+//! An entry whose rest is empty describes zeros between two members.
 
 use std::ops::Range;
 
 use bytes::Bytes;
 
+use super::BUFFER_BYTES;
 use super::BlockSums;
 use super::PartTail;
 use super::Tail;
@@ -22,6 +25,10 @@ const PACK_MARK: u8 = 0x81;
 
 /// Length of an entry of the index.
 const ENTRY_BYTES: usize = 24;
+
+/// Length of a cell of a large pack, and the longest gap that is left at its end.
+const CELL_BYTES: usize = BUFFER_BYTES;
+const GAP_BYTES_MAX: usize = CELL_BYTES / 12;
 
 /// Position of a member in the payload of a pack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,7 +66,7 @@ impl PackEntry {
         has_length.then_some(tail).ok_or("its footer has another length than its place in the pack")
     }
 
-    /// Decodes an index that begins at `offset` of a pack. Returns `None` unless its members fill the bytes before it.
+    /// Decodes an index that begins at `offset` of a pack. Returns `None` unless its entries fill the bytes before it.
     pub fn decode_index(index: &[u8], offset: u64) -> Option<Vec<Self>> {
         let (entries, []) = index.as_chunks::<ENTRY_BYTES>() else { return None };
         let (mut decoded, mut end) = (Vec::with_capacity(entries.len()), 0);
@@ -73,7 +80,7 @@ impl PackEntry {
                 tail_bytes: u32::from_le_bytes(*tail),
             };
             end = end.checked_add(entry.bytes())?;
-            decoded.push(entry);
+            decoded.extend((entry.tail_bytes > 0).then_some(entry));
         }
         (end == offset).then_some(decoded)
     }
@@ -83,9 +90,9 @@ impl PartTail {
     /// Returns the position of the index in the payload, or `None` if the blob is no pack.
     #[doc(hidden)]
     pub fn pack_index(&self) -> Option<Range<u64>> {
-        let members = u32::from_le_bytes(self.owner().strip_prefix(&[PACK_MARK])?.try_into().ok()?);
+        let entries = u32::from_le_bytes(self.owner().strip_prefix(&[PACK_MARK])?.try_into().ok()?);
         let end = self.footer().length;
-        Some(end.checked_sub(u64::from(members) * ENTRY_BYTES as u64)?..end)
+        Some(end.checked_sub(u64::from(entries) * ENTRY_BYTES as u64)?..end)
     }
 }
 
@@ -95,18 +102,28 @@ pub struct PackContent {
     pieces: Vec<Bytes>,
     index: Vec<u8>,
     member_bytes: u64,
+    gap_bytes: u64,
 }
 
 impl PackContent {
     /// Appends a member, which must be shorter than 4 GiB, and returns its position.
     pub fn add(&mut self, blob: BlobId, payload: Bytes, tail: Bytes) -> PackEntry {
         let (payload_bytes, tail_bytes) = (payload.len() as u32, tail.len() as u32);
-        let entry = PackEntry { blob, offset: self.member_bytes, payload_bytes, tail_bytes };
+        let entry = PackEntry { blob, offset: self.member_bytes + self.gap_bytes, payload_bytes, tail_bytes };
         self.index.extend(blob.as_bytes());
         self.index.extend([payload_bytes, tail_bytes].into_iter().flat_map(u32::to_le_bytes));
         self.pieces.extend([payload, tail]);
-        self.member_bytes += entry.bytes();
+        *(if tail_bytes > 0 { &mut self.member_bytes } else { &mut self.gap_bytes }) += entry.bytes();
         entry
+    }
+
+    /// Skips a short rest of a cell before a payload that fills most of one. A read of it then needs one volume instead of two.
+    pub fn align_for(&mut self, payload_bytes: usize) {
+        let end = (self.member_bytes + self.gap_bytes) as usize;
+        let gap = end.next_multiple_of(CELL_BYTES) - end;
+        if (1..=GAP_BYTES_MAX).contains(&gap) && (CELL_BYTES / 2..=CELL_BYTES).contains(&payload_bytes) {
+            self.add(BlobId::from_bytes([0; 16]), vec![0; gap].into(), Bytes::new());
+        }
     }
 
     /// Returns the total length of the members.
@@ -116,7 +133,7 @@ impl PackContent {
 
     /// Returns the length of the payload.
     pub fn length(&self) -> u64 {
-        self.member_bytes + self.index.len() as u64
+        self.member_bytes + self.gap_bytes + self.index.len() as u64
     }
 
     /// Returns the payload, in pieces.
@@ -132,8 +149,8 @@ impl PackContent {
             rest.extend(piece.get(skipped..));
             skipped = skipped.saturating_sub(piece.len());
         }
-        let members = (self.index.len() / ENTRY_BYTES) as u32;
-        let owner = [&[PACK_MARK][..], &members.to_le_bytes()].concat();
+        let entries = (self.index.len() / ENTRY_BYTES) as u32;
+        let owner = [&[PACK_MARK][..], &entries.to_le_bytes()].concat();
         // Each member has its own MD5.
         Tail::of_pieces(pack, self.length(), &rest, sums, [0; 16], &owner)
     }

@@ -45,3 +45,23 @@ fn an_index_must_cover_exactly_the_members() {
         assert_eq!(PackEntry::decode_index(index, offset), None);
     }
 }
+
+#[test]
+fn gaps_take_little_space_and_keep_more_members_within_a_cell() {
+    for length in (4..=512).map(|kib| kib << 10) {
+        let (mut content, payload) = (PackContent::default(), Bytes::from(vec![1; length]));
+        let add = |_| {
+            content.align_for(length);
+            content.add(PACK.0, payload.clone(), Bytes::from_static(&[2; 200]))
+        };
+        let entries = Vec::from_iter((0..100).map(add));
+        let index = content.pieces().last().unwrap();
+        assert_eq!(PackEntry::decode_index(index, content.length() - index.len() as u64).unwrap(), entries);
+        assert_eq!(content.member_bytes(), entries.iter().map(PackEntry::bytes).sum::<u64>());
+        assert!(content.length() * 10 <= content.member_bytes() * 11, "{length}");
+        let cell = |offset| offset / CELL_BYTES as u64;
+        let divided = entries.iter().filter(|entry| cell(entry.offset) != cell(entry.payload().end - 1));
+        let without_gaps = content.member_bytes() as usize / CELL_BYTES;
+        assert!(divided.count() <= if length == 300 << 10 { 40 } else { without_gaps }, "{length}");
+    }
+}
