@@ -149,8 +149,19 @@ impl Rig {
         Ok(())
     }
 
-    /// Deletes orphans of any age.
+    /// Deletes orphans of any age. The rest of a pack waits for the census that the sweep requests.
     pub async fn sweep(&self) -> Outcome<()> {
+        let maintenance = self.store.maintenance();
+        maintenance.take_census_request();
+        self.sweep_volumes().await?;
+        if maintenance.take_census_request() {
+            self.take_census().await?;
+            self.sweep_volumes().await?;
+        }
+        Ok(())
+    }
+
+    async fn sweep_volumes(&self) -> Outcome<()> {
         let future = Timestamp::from_secs(u64::MAX / 2000);
         for volume in self.store.volumes().ids() {
             let mut after = None;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::Path;
+use std::path::PathBuf;
 
 use futures_util::future::join_all;
 
@@ -16,8 +17,10 @@ use crate::jobs::RecodeJob;
 use crate::jobs::RepairJob;
 use crate::jobs::fixture::steps_until_idle;
 use crate::jobs::fixture::until_idle;
+use crate::meta::Transaction;
 use crate::meta::keys::SystemRow;
 use crate::meta::records::Empty;
+use crate::meta::records::Layout;
 use crate::store::Bucket;
 use crate::store::ChangeOrigin;
 use crate::store::PackBacklog;
@@ -146,9 +149,11 @@ async fn concurrent_uploads_share_their_files_and_survive_an_abandoned_one() {
     let mut staged =
         join_all((0..9).map(async |number| store.fixture.stage(&body(number, LENGTH)).await)).await;
     assert!(store.blobs().len() < 9, "{} blobs", store.blobs().len());
-    drop(staged.pop());
     store.pack_all().await;
     assert_eq!(store.fixture.sweep_all().await, 0, "no member is committed yet");
+    drop(staged.pop());
+    // If that upload had files of its own, their deletion may still run.
+    store.fixture.sweep_all().await;
     for (number, staged) in staged.into_iter().enumerate() {
         let (objects, key) = (store.fixture.store.objects(), name(&number.to_string()));
         objects
@@ -159,6 +164,21 @@ async fn concurrent_uploads_share_their_files_and_survive_an_abandoned_one() {
     }
     assert!(store.unreadable(0..8).await.is_empty());
     assert_eq!((store.blobs().len(), store.fixture.files_with(&body(8, LENGTH)[..999])), (1, 0));
+}
+
+#[tokio::test]
+async fn gaps_between_members_are_no_garbage() {
+    let (store, length) = (PackedStore::on(Fixture::new(6, 3).coded(2)).await, 300 << 10);
+    for number in 0..7 {
+        store.fixture.put(&store.bucket, &number.to_string(), &body(number, length)).await;
+    }
+    store.pack_all().await;
+    let packs = store.blobs();
+    store.pack_all().await;
+    assert_eq!((store.blobs(), store.store().maintenance().pack_backlog()), (packs, PackBacklog::default()));
+    for number in 0..7 {
+        assert!(store.fixture.get(&store.bucket, &number.to_string()).await.unwrap() == body(number, length));
+    }
 }
 
 #[tokio::test]
@@ -282,13 +302,14 @@ async fn damage_beyond_the_parity_costs_only_the_members_in_those_blocks() {
     assert_eq!((store.blobs().len(), store.fixture.repairs().len()), (1, 0));
 }
 
-#[tokio::test]
-async fn outdated_metadata_finds_its_blobs_in_newer_packs() {
+/// Returns a store whose metadata is from before a deletion and the newest pack. With `keeps_files`, the earlier files are left.
+async fn with_outdated_metadata(keeps_files: bool) -> (PackedStore, Vec<PathBuf>) {
     let copy = |from: &Path, to: &Path| {
         assert!(std::process::Command::new("cp").arg("-a").args([from, to]).status().unwrap().success());
     };
     let store = PackedStore::filled().await;
     store.put(COUNT..COUNT + 2).await;
+    let known = store.blobs();
     let PackedStore { fixture: Fixture { store, volumes, meta, directory, .. }, bucket } = store;
     let (current, outdated) = (directory.path().join("disk0/meta"), directory.path().join("outdated"));
     drop((store, volumes, meta));
@@ -296,19 +317,115 @@ async fn outdated_metadata_finds_its_blobs_in_newer_packs() {
 
     let store = PackedStore { fixture: Fixture::open(directory, 6, 3).coded(2), bucket };
     store.delete(0..1).await;
-    store.pack_all().await;
+    start(&mut PackJob::new(store.store())).await;
+    if !keeps_files {
+        store.fixture.reclaim_all().await;
+    }
     let PackedStore { fixture: Fixture { store, volumes, meta, directory, .. }, bucket } = store;
     drop((store, volumes, meta));
     std::fs::remove_dir_all(&current).unwrap();
     copy(&outdated, &current);
 
     let store = PackedStore { fixture: Fixture::open(directory, 6, 3).coded(2), bucket };
+    let shards = store.fixture.part_files().into_iter().filter(|(_, name, _)| !known.contains(&name.blob));
+    (store, shards.map(|(_, _, path)| path).collect())
+}
+
+#[tokio::test]
+async fn an_unknown_pack_is_deleted_only_if_its_members_are_intact_elsewhere() {
+    for is_damaged in [false, true] {
+        let (store, _) = with_outdated_metadata(true).await;
+        let copies = store.fixture.part_files().into_iter().filter(|(_, name, _)| name.shard.is_none());
+        copies.filter(|_| is_damaged).for_each(|(_, _, path)| flip(&path, LENGTH / 2));
+        assert_eq!(store.unreadable(0..COUNT + 2).await.len(), if is_damaged { 2 } else { 0 });
+        assert_eq!(store.fixture.sweep_all().await, usize::from(!is_damaged));
+        assert!(store.unreadable(0..COUNT + 2).await.is_empty());
+    }
+}
+
+#[tokio::test]
+async fn the_files_of_a_member_are_deleted_only_if_its_pack_has_it() {
+    for is_pack_lost in [false, true] {
+        let store = PackedStore::on(Fixture::new(6, 3).coded(2)).await;
+        store.put(0..COUNT).await;
+        let with_content = |(_, _, path): (_, _, PathBuf)| (std::fs::read(&path).unwrap(), path);
+        let files = Vec::from_iter(store.fixture.part_files().into_iter().map(with_content));
+        store.pack_all().await;
+        for (_, _, shard) in store.fixture.part_files().into_iter().filter(|_| is_pack_lost) {
+            std::fs::remove_file(shard).unwrap();
+        }
+        files.iter().for_each(|(content, path)| std::fs::write(path, content).unwrap());
+        assert_eq!(store.fixture.sweep_all().await as u64, if is_pack_lost { 0 } else { COUNT });
+        assert!(store.unreadable(0..COUNT).await.is_empty());
+        store.pack_all().await;
+        store.repair().await;
+        assert_eq!((store.fixture.widths(), store.lost_keys().await), (vec![(4, 6)], BTreeSet::new()));
+    }
+}
+
+#[tokio::test]
+async fn a_damaged_footer_of_one_shard_does_not_hide_an_unknown_pack() {
+    let (store, shards) = with_outdated_metadata(false).await;
+    let first = shards.iter().min().unwrap();
+    flip(first, first.metadata().unwrap().len() as usize - 9);
+    assert_eq!(store.fixture.sweep_all().await, 0);
+    assert_eq!(store.unreadable(0..COUNT + 2).await, [0]);
+}
+
+#[tokio::test]
+async fn an_adoption_waits_for_a_blob_that_the_repair_has_locked() {
+    let (store, _) = with_outdated_metadata(false).await;
+    let object = store.fixture.object(&store.bucket, "5").await.unwrap();
+    let Layout::Blob(blob) = object.record.body.layout else { panic!("the object is no blob") };
+    let (lock, mut sweep) = (store.fixture.lock_blob(blob), std::pin::pin!(store.fixture.sweep_all()));
+    assert!(timer::timeout(Duration::from_secs(1), &mut sweep).await.is_err());
+    drop(lock);
+    assert_eq!(sweep.await, 0);
+    assert_eq!(store.unreadable(0..COUNT + 2).await, [0]);
+}
+
+#[tokio::test]
+async fn an_unreadable_pack_is_kept_until_a_census_has_found_all_blobs() {
+    for keeps_files in [false, true] {
+        let (store, shards) = with_outdated_metadata(keeps_files).await;
+        shards[..3].iter().for_each(|path| std::fs::remove_file(path).unwrap());
+        assert_eq!(store.fixture.sweep_all().await, 0);
+        store.repair().await;
+        assert_eq!(store.fixture.sweep_all().await, usize::from(keeps_files));
+    }
+}
+
+#[tokio::test]
+async fn outdated_metadata_finds_its_blobs_in_newer_packs() {
+    let (store, _) = with_outdated_metadata(false).await;
     assert_eq!(store.unreadable(0..COUNT + 2).await.len() as u64, COUNT + 2);
     assert_eq!(store.fixture.sweep_all().await, 0);
     assert_eq!(store.unreadable(0..COUNT + 2).await, [0], "only the object that was deleted later");
     store.fixture.reclaim_all().await;
     store.repair().await;
     assert_eq!(store.lost_keys().await, BTreeSet::from([0]));
+}
+
+#[tokio::test]
+async fn an_adopted_pack_keeps_the_objects_that_the_metadata_does_not_know() {
+    let (store, shards) = with_outdated_metadata(false).await;
+    store.delete(1..COUNT / 2).await;
+    assert_eq!(store.fixture.sweep_all().await, 0);
+    store.pack_due().await;
+    assert!(shards.iter().all(|shard| shard.exists()) && store.unreadable(COUNT / 2..COUNT).await.is_empty());
+}
+
+#[tokio::test]
+async fn a_member_stays_in_its_pack_while_a_newer_deletion_may_be_undone() {
+    let store = PackedStore::filled().await;
+    assert!(store.fixture.delete(&store.bucket, "0").await);
+    let maintenance = store.fixture.store.maintenance();
+    let [(key, row)] = &maintenance.reclaim_queue(None, 9).await.unwrap()[..] else { panic!("not one row") };
+    let mut newer = Transaction::new();
+    newer.put(key.clone(), &row.record);
+    store.fixture.meta.commit(newer).unwrap();
+    assert!(!maintenance.reclaim(key, row).await.unwrap());
+    assert_eq!(store.rows(SystemRow::Packed) as u64, COUNT);
 }
 
 #[tokio::test]

@@ -48,6 +48,8 @@ pub enum PackState {
     Merged,
     /// The repair cannot restore all of it. Its readable members must move to another pack.
     Damaged,
+    /// The sweep has found it without a row. Its garbage may be objects that outdated metadata does not know.
+    Adopted,
 }
 
 /// Length of a part file that waits for a pack, or that its pack no longer needs.

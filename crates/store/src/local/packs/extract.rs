@@ -38,12 +38,25 @@ fn damaged(blob: BlobId, reason: &str) -> Error {
 }
 
 impl LocalPartFiles {
-    /// Returns whether a file on a volume is a valid copy or shard of a pack.
-    pub(crate) async fn is_pack_file(&self, volume: VolumeId, name: PartName) -> bool {
-        let members = self.members();
-        let Some(slot) = members.slot(volume) else { return false };
-        let CopyState::Valid(reader) = slot.look(name).await else { return false };
-        reader.blob_tail().is_ok_and(|tail| tail.pack_index().is_some())
+    /// Returns whether a file may belong to a pack. If its footer cannot be read, the files on the other volumes decide.
+    pub(crate) async fn may_be_pack(&self, volume: VolumeId, name: PartName) -> bool {
+        let (members, mut is_unknown) = (self.members(), false);
+        let mut is_pack = async |volume, name| match members.slot(volume)?.look(name).await {
+            CopyState::Valid(reader) => Some(reader.blob_tail().ok()?.pack_index().is_some()),
+            state => {
+                is_unknown |= matches!(state, CopyState::Unreachable(_));
+                None
+            }
+        };
+        if let Some(is_pack) = is_pack(volume, name).await {
+            return is_pack;
+        }
+        for (volume, name) in members.list_blob(name.blob).await.0 {
+            if let Some(is_pack) = is_pack(volume, name).await {
+                return is_pack;
+            }
+        }
+        is_unknown
     }
 }
 

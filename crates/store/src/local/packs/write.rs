@@ -33,27 +33,38 @@ impl LocalPartFiles {
         self.create_copies(&self.members(), pack.0, &new, false).await?.finish(content.tail(pack, 0)).await
     }
 
-    /// Creates all files of a pack that replaces other files. A pack that frees space may use a part of the reserve.
+    /// Creates all files of a pack that replaces other files. If they take less than `freed_bytes`, they may use a part of the
+    /// reserve.
     pub(crate) async fn create_pack(
         &self,
         pack: BlobId,
         content: &PackContent,
         class: Option<VolumeClass>,
-        frees_space: bool,
+        freed_bytes: u64,
     ) -> Result<Sink, Error> {
-        let (members, new) = (self.members(), new_pack(content.length(), class, frees_space));
-        let pool = members.pool(class);
-        let Some(full) = pool.full_code_for(&new) else {
-            return self.create_copies(&members, pack, &new, false).await;
+        let (members, length) = (self.members(), content.length());
+        let (pool, new) = (members.pool(class), |frees_space| new_pack(length, class, frees_space));
+        let Some(full) = pool.full_code_for(&new(false)) else {
+            let frees_space = length * (members.replicas() as u64) < freed_bytes;
+            return self.create_copies(&members, pack, &new(frees_space), false).await;
         };
         // Only writes of clients end the suspension of a slow volume, so a job must not wait for that.
         let usable: Vec<_> = pool.slots.iter().filter(|slot| slot.may_write()).collect();
-        let has_volumes = usable.len() >= usize::from(full.parity) + 2;
-        match create_shards((pool, usable), pack, &new, (CELL_BLOCKS_MAX, 2)).await {
+        let data_max = usable.len().saturating_sub(full.parity.into()).min(full.data.into()) as u8;
+        let frees_space = |data: &u8| length * u64::from(data + full.parity) < freed_bytes * u64::from(*data);
+        let data_min = (2..=data_max).find(frees_space);
+        match create_shards(
+            (pool, usable),
+            pack,
+            &new(data_min.is_some()),
+            (CELL_BLOCKS_MAX, data_min.unwrap_or(2)),
+        )
+        .await
+        {
             Some((code, files)) => {
                 Ok(self.sink_of_shards(pack, (code, files), (pool.class, code.data < full.data), None))
             }
-            None if has_volumes => Err(Error::NoSpace),
+            None if data_max >= 2 => Err(Error::NoSpace),
             None => Err(Error::unavailable("too few volumes can be written")),
         }
     }

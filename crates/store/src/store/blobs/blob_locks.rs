@@ -3,10 +3,15 @@
 
 use std::collections::HashSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 
 use crate::base::BlobId;
+use crate::sys::timer;
+
+/// Time between two attempts to lock a blob.
+const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Set of locked blobs.
 #[derive(Default)]
@@ -19,6 +24,16 @@ impl BlobLocks {
     pub(crate) fn try_lock(self: &Arc<Self>, blob: BlobId) -> Option<BlobLock> {
         let is_free = self.blobs.lock().insert(blob);
         is_free.then(|| BlobLock { blob_locks: Arc::clone(self), blob })
+    }
+
+    /// Waits until a blob is locked. Only the sweep does this, so there is no deadlock.
+    pub(crate) async fn lock(self: &Arc<Self>, blob: BlobId) -> BlobLock {
+        loop {
+            match self.try_lock(blob) {
+                Some(lock) => return lock,
+                None => timer::sleep(RETRY_INTERVAL).await,
+            }
+        }
     }
 }
 

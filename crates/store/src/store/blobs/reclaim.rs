@@ -102,22 +102,21 @@ impl<'a> BlobMaintenance<'a> {
         // A repair could write a copy after the others are deleted, and that copy would remain.
         let Some(_lock) = self.store.guards.blob_locks.try_lock(blob) else { return Ok(None) };
         let (volumes, mut transaction) = (&self.store.local_volumes, Transaction::new());
+        let epoch = self.store.read_epoch();
         let (is_referenced, packed) = (self.is_referenced(blob).await?, volumes.packed(blob).await?);
         let deletes_files = match &packed {
             Some(place) => place.record.has_files,
             None => !is_referenced && volumes.pack(blob).await?.is_none(),
         };
-        if deletes_files {
-            // Each commit that makes files needless writes this row. If it is unchanged, that commit is acknowledged.
-            if self
-                .store
-                .metadata
-                .get::<ReclaimTask>(key)
-                .await?
-                .is_none_or(|now| now.revision != row.revision)
-            {
+        if deletes_files || packed.is_some() && !is_referenced {
+            // Each commit that makes content needless writes this row. If it is unchanged, that commit is acknowledged, unless an
+            // election has undone it between the two reads.
+            let now = self.store.metadata.get::<ReclaimTask>(key).await?;
+            if now.is_none_or(|now| now.revision != row.revision) || self.store.read_epoch() != epoch {
                 return Ok(None);
             }
+        }
+        if deletes_files {
             failpoint!("store::reclaim::before_unlink");
             self.store.parts.remove(blob).await?;
             failpoint!("store::reclaim::after_unlink");
@@ -190,7 +189,7 @@ impl<'a> BlobMaintenance<'a> {
                 let names = &names[names.partition_point(|name| name.blob < *blob)..];
                 let files = &names[..names.partition_point(|name| name.blob == *blob)];
                 let Some(file) = files.first() else { continue };
-                if volumes.is_pack_file(volume, *file).await && self.adopt_pack(*blob).await? {
+                if Box::pin(self.adopt_orphan(volume, *file)).await? {
                     continue;
                 }
                 if volumes.written(volume, *file).await?.is_some_and(|written| written < before) {

@@ -50,7 +50,12 @@ fn packs() {
     };
     assert_row(&place, 1, &format!("{}ac 02 04 05 01 00", "d1 ".repeat(16)));
     let garbage_since = Some(Timestamp::from_millis(9));
-    for (state, number) in [(PackState::Batch, "00"), (PackState::Merged, "01"), (PackState::Damaged, "02")] {
+    for (state, number) in [
+        (PackState::Batch, "00"),
+        (PackState::Merged, "01"),
+        (PackState::Damaged, "02"),
+        (PackState::Adopted, "03"),
+    ] {
         let pack = Pack { state, bytes: 300, live_bytes: 4, live_members: 5, garbage_since };
         assert_row(&pack, 1, &format!("{number} ac 02 04 05 01 09"));
     }

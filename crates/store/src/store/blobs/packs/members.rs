@@ -42,17 +42,15 @@ impl MemberMove {
 
 impl BlobMaintenance<'_> {
     /// Gives a durable pack with `bytes` of members its row, and moves those blobs to it that are still where they were read. The
-    /// others are garbage in it. Returns `false` if nothing was committed; `guard` then deletes the pack.
+    /// others are garbage in it. Returns `false` if nothing was committed; `guard` then deletes the pack. An orphan has no
+    /// guard. The caller must have locked the blobs.
     pub(super) async fn commit_members(
         self,
         (pack, bytes): (BlobId, u64),
         guard: Option<BlobGuard>,
-        mut moves: Vec<MemberMove>,
+        moves: &[MemberMove],
     ) -> Result<bool, Error> {
-        let (volumes, mut locks) = (&self.store.local_volumes, Vec::with_capacity(moves.len()));
-        moves.retain(|it| {
-            self.store.guards.blob_locks.try_lock(it.blob).map(|lock| locks.push(lock)).is_some()
-        });
+        let volumes = &self.store.local_volumes;
         let keys = |key: fn(BlobId) -> keys::RowKey| moves.iter().map(|it| key(it.blob)).collect::<Vec<_>>();
         let places = self.store.metadata.get_all::<PackedBlob>(keys(packs::packed)).await?;
         let queue = self.store.metadata.get_all::<MemberLength>(keys(packs::queued)).await?;
@@ -70,6 +68,9 @@ impl BlobMaintenance<'_> {
         }
         if row.live_members == 0 {
             return Ok(false);
+        }
+        if guard.is_none() && row.garbage_bytes() > 0 {
+            row.state = PackState::Adopted;
         }
         row.garbage_since = (row.garbage_bytes() > 0).then(|| self.store.clock.now());
         transaction.expect_unchanged(packs::pack(pack), None);

@@ -200,7 +200,11 @@ impl PackPass {
             return Ok(());
         };
         let volumes = &blobs.store.local_volumes;
-        let class = volumes.location(candidate.source.id()).await?.and_then(|location| location.class);
+        let (class, code) =
+            volumes.location(candidate.source.id()).await?.map_or((None, None), |it| (it.class, it.code));
+        let Some(candidate) = self.policy.with_code(candidate, code, volumes.replicas()) else {
+            return Ok(());
+        };
         let class = volumes.members().pool(class).class;
         let index = self.open.iter().position(|plan| plan.class == class).unwrap_or_else(|| {
             self.open.push(PackPlan::new(class));

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::base::BlobId;
+use crate::base::ErasureCode;
 use crate::base::Timestamp;
 use crate::base::VolumeClass;
 use crate::meta::records::Pack;
@@ -23,6 +24,9 @@ const GARBAGE_DIVISOR_WHEN_FULL: u64 = 20;
 
 /// Time after which any garbage is removed, so that deleted content does not stay on the disks.
 const GARBAGE_AGE_MAX: Duration = Duration::from_secs(7 * 86_400);
+
+/// Time for which an adopted pack keeps its garbage, as an orphan would. An operator can return to newer metadata meanwhile.
+const ADOPTED_AGE_MIN: Duration = Duration::from_secs(86_400);
 
 /// How much of the waiting work a pass does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -58,6 +62,9 @@ pub(super) struct PackCandidate {
     pub(super) source: PackSource,
     bytes: u64,
     members: u32,
+    /// Length of its files. It includes copies and parity only after [`PackPolicy::with_code`].
+    stored_bytes: u64,
+    is_damaged: bool,
     /// `true` if it must be rewritten even alone, and however little it contains.
     is_due: bool,
     /// `true` if it has not got its code yet.
@@ -71,6 +78,8 @@ pub(super) struct PackPlan {
     pub(super) sources: Vec<PackSource>,
     /// `true` if a source has garbage that must go, or damage.
     pub(super) is_due: bool,
+    /// Length of the files of all sources.
+    pub(super) stored_bytes: u64,
     has_batch: bool,
     bytes: u64,
     members: u32,
@@ -87,10 +96,16 @@ impl PackSource {
 impl PackPolicy {
     /// Returns a pack as a candidate, or `None` if it stays as it is.
     pub(super) fn of_pack(&self, id: BlobId, pack: &Pack) -> Option<PackCandidate> {
+        let is_recent = |since| self.now.distance(since) < ADOPTED_AGE_MIN;
+        let is_protected = pack.state == PackState::Adopted && pack.garbage_since.is_some_and(is_recent);
+        if is_protected && self.effort < PackEffort::Everything {
+            return None;
+        }
         let divisor = if self.is_nearly_full { GARBAGE_DIVISOR_WHEN_FULL } else { GARBAGE_DIVISOR };
         let is_overdue =
             |since| self.effort == PackEffort::Everything || self.now.distance(since) >= GARBAGE_AGE_MAX;
-        let is_due = pack.state == PackState::Damaged
+        let is_damaged = pack.state == PackState::Damaged;
+        let is_due = is_damaged
             || pack.garbage_bytes() * divisor >= pack.bytes
             || pack.garbage_since.is_some_and(is_overdue);
         let is_batch = pack.state == PackState::Batch;
@@ -100,6 +115,8 @@ impl PackPolicy {
             source,
             bytes,
             members,
+            stored_bytes: pack.bytes,
+            is_damaged,
             is_due,
             is_batch,
         })
@@ -108,7 +125,30 @@ impl PackPolicy {
     /// Returns a blob of the queue as a candidate.
     pub(super) fn of_single(&self, blob: BlobId, revision: u64, bytes: u64) -> Option<PackCandidate> {
         let source = PackSource::Single(blob, revision);
-        self.merges.then_some(PackCandidate { source, bytes, members: 1, is_due: false, is_batch: false })
+        self.merges.then_some(PackCandidate {
+            source,
+            bytes,
+            members: 1,
+            stored_bytes: bytes,
+            is_damaged: false,
+            is_due: false,
+            is_batch: false,
+        })
+    }
+
+    /// Completes a candidate that has this code, or else this number of copies. Without a parity, which may only be missing from
+    /// the settings, shards stay: copies would take more space, and could survive fewer lost volumes.
+    pub(super) fn with_code(
+        &self,
+        candidate: PackCandidate,
+        code: Option<ErasureCode>,
+        copies: usize,
+    ) -> Option<PackCandidate> {
+        let (files, data) = code.map_or((copies, 1), |code| (code.width(), code.data));
+        let stored_bytes = candidate.stored_bytes * files as u64 / u64::from(data);
+        let may_change =
+            code.is_none() || self.merges || candidate.is_damaged || self.effort == PackEffort::Everything;
+        may_change.then_some(PackCandidate { stored_bytes, ..candidate })
     }
 }
 
@@ -124,6 +164,7 @@ impl PackPlan {
         let full = (!fits).then(|| std::mem::replace(self, Self::new(self.class)));
         self.sources.push(candidate.source);
         (self.bytes, self.members) = (self.bytes + candidate.bytes, self.members + candidate.members);
+        self.stored_bytes += candidate.stored_bytes;
         self.is_due |= candidate.is_due;
         self.has_batch |= candidate.is_batch;
         full.filter(Self::gains)

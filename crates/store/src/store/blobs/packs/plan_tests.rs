@@ -54,3 +54,29 @@ fn little_content_waits_and_a_single_file_is_left_alone() {
     let efforts = [(); 3].map(|()| plan.add(&single).map_or(plan.effort(), |_| None));
     assert_eq!(efforts, [None, Some(PackEffort::Everything), Some(PackEffort::Waiting)]);
 }
+
+#[test]
+fn an_adopted_pack_keeps_its_garbage_for_a_day() {
+    let adopted = |day| Pack { state: PackState::Adopted, ..pack(95, day) };
+    assert!(POLICY.of_pack(ID, &adopted(100)).is_none() && POLICY.of_pack(ID, &adopted(99)).is_some());
+    assert!(PackPolicy { effort: PackEffort::Everything, ..POLICY }.of_pack(ID, &adopted(100)).is_some());
+}
+
+#[test]
+fn without_a_parity_shards_become_copies_only_on_request_or_after_damage() {
+    let (code, forgotten) =
+        (ErasureCode { data: 4, parity: 2, cell_blocks: 8 }, PackPolicy { merges: false, ..POLICY });
+    let stored_mib = |policy: PackPolicy, pack, code| {
+        policy
+            .with_code(policy.of_pack(ID, &pack).unwrap(), code, 3)
+            .map(|candidate| candidate.stored_bytes >> 20)
+    };
+    assert_eq!(stored_mib(POLICY, pack(30, 90), Some(code)), Some(30));
+    assert_eq!(stored_mib(forgotten, pack(30, 90), Some(code)), None);
+    assert_eq!(stored_mib(forgotten, pack(30, 90), None), Some(60));
+    assert!(stored_mib(forgotten, Pack { state: PackState::Damaged, ..pack(0, 0) }, Some(code)).is_some());
+    assert!(
+        stored_mib(PackPolicy { effort: PackEffort::Everything, ..forgotten }, pack(1, 100), Some(code))
+            .is_some()
+    );
+}

@@ -51,6 +51,7 @@ impl BlobMaintenance<'_> {
         while let Some((source, read)) = sources.next().await {
             let ((members, error), before) = (read?, content.member_bytes());
             for Extracted { payload, tail } in members {
+                content.align_for(payload.len());
                 let entry = content.add(tail.footer().id, payload, tail.bytes().clone());
                 moves.push(MemberMove::of(
                     source,
@@ -66,11 +67,15 @@ impl BlobMaintenance<'_> {
         }
         let mut is_written = false;
         if !moves.is_empty() {
-            let sink = volumes.create_pack(pack, &content, plan.class, plan.is_due).await?;
+            let freed_bytes = if plan.is_due { plan.stored_bytes } else { 0 };
+            let sink = volumes.create_pack(pack, &content, plan.class, freed_bytes).await?;
             guard.set_code(sink.code());
             guard.set_written(volumes.write_pack(sink, (&content, self.store.clock.now()), throttle).await?);
             failpoint!("store::pack::before_commit");
-            is_written = self.commit_members((pack, content.member_bytes()), Some(guard), moves).await?;
+            // A blob that another job has locked stays where it is.
+            let try_lock = |it: MemberMove| Some((self.store.guards.blob_locks.try_lock(it.blob)?, it));
+            let (_locks, moves): (Vec<_>, Vec<_>) = moves.into_iter().filter_map(try_lock).unzip();
+            is_written = self.commit_members((pack, content.member_bytes()), Some(guard), &moves).await?;
         }
         let old = plan.sources.iter().filter(|source| matches!(source, PackSource::Pack(_)));
         self.recount_packs(&old.map(|source| source.id()).collect::<Vec<_>>()).await?;
