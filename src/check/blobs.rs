@@ -63,7 +63,7 @@ pub(super) struct BlobCheck<'a, 'b> {
 /// Rows of the reclaim and repair queues for the blobs of one directory.
 pub(super) struct Queued {
     pub(super) reclaim: BTreeSet<BlobId>,
-    repair: BTreeMap<BlobId, RepairTask>,
+    pub(super) repair: BTreeMap<BlobId, RepairTask>,
 }
 
 impl BlobCheck<'_, '_> {

@@ -93,6 +93,12 @@ impl BlobCheck<'_, '_> {
         queued: &mut Queued,
     ) -> Result<(), Error> {
         let entries = self.members_of(pack)?;
+        let short = if queued.repair.contains_key(&pack) {
+            FindingKind::BlobShort
+        } else {
+            FindingKind::BlobShortUnknown
+        };
+        let mut unprotected = 0;
         let strength = self.check_files(pack, copies, queued, &|_| format!("{} packed blobs", entries.len()));
         let mut reader =
             OfflinePack::open(self.volumes, copies.iter().map(|copy| (copy.volume, copy.name())));
@@ -120,9 +126,15 @@ impl BlobCheck<'_, '_> {
                     .add(FindingKind::BlobLost, || format!("{blob} of {owner}, in the pack {pack}"));
                 continue;
             };
+            unprotected += u64::from(strength == 0);
             self.rows.contents.subtract(blob, (tail.content_length(), tail.footer().md5), references.count);
             self.rows.counts.named_by_copies_alone +=
                 u64::from(written_for.is_some() && !references.include_first_owner);
+        }
+        if unprotected > 0 {
+            self.rows
+                .findings
+                .add(short, || format!("{pack}: too few shards to protect {unprotected} packed blobs"));
         }
         Ok(())
     }

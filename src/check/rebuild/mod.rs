@@ -50,13 +50,14 @@ pub const MISSING: [&str; 7] = [
 ];
 
 /// Versions and settings that a rebuild cannot restore either. They are apart, because the length of [`MISSING`] is public.
-pub(crate) const MISSING_SETTINGS: [&str; 9] = [
+pub(crate) const MISSING_SETTINGS: [&str; 10] = [
     "archived objects, unless this command has the `archive.*` settings of the server",
     "appends up to the inline limit: the object ends before the first of them. Of an append from before format 14, only the \
      appended bytes come back, as if they were the object",
     "renames: an object comes back under the key that it was written for",
     "object locks: no object keeps its retention or its legal hold, so clients can delete it",
     "the trash: the objects in it come back into their buckets, unless a newer part file has the same key",
+    "with a parity, the refusal of a small upload by a condition or quota: it can come back as the newest part file of its key",
     "tags and ACLs of objects, the schedules of backups, and the standby",
     "versions: each key gets only its newest part file, without a version id, even if a delete marker of any age hid it; the \
      older ones go to a new bucket recovered-…",

@@ -58,7 +58,7 @@ fn packed(mut server: Process, keeps_files: bool) -> Process {
     wait_for("the old files to go", || {
         keeps_files || (0..6).all(|volume| files_on(&server, volume).len() == 1)
     });
-    server.kill();
+    server.stop();
     server
 }
 
@@ -86,6 +86,16 @@ fn the_check_reads_packs_and_names_each_lost_member() {
 }
 
 #[test]
+fn the_check_reports_readable_members_of_a_pack_without_enough_shards() {
+    let server = packed(filled(), false);
+    let files = (0..6).flat_map(|volume| files_on(&server, volume));
+    let is_lost = |file: &std::path::PathBuf| file.extension().is_some_and(|index| index >= "3");
+    files.filter(is_lost).for_each(|file| std::fs::remove_file(file).unwrap());
+    let kinds = Vec::from_iter(findings(&server).into_iter().map(|(kind, _)| kind));
+    assert_eq!(kinds, [FindingKind::BlobLost, FindingKind::BlobShortUnknown]);
+}
+
+#[test]
 fn a_rebuild_finds_each_packed_object_once_even_without_two_shards() {
     for keeps_files in [false, true] {
         let mut server = packed(filled(), keeps_files);
@@ -110,7 +120,7 @@ fn a_rebuild_finds_each_packed_object_once_even_without_two_shards() {
 #[test]
 fn outdated_metadata_finds_a_newer_pack_although_a_volume_is_lost() {
     let mut server = filled();
-    server.kill();
+    server.stop();
     let replicas = Vec::from_iter((0..5).map(|volume| server.volume(volume).join("meta")));
     for replica in &replicas {
         let mut copy = std::process::Command::new("cp");

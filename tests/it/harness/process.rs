@@ -63,6 +63,12 @@ impl Process {
         let _ = self.child.wait();
     }
 
+    /// Stops the server cleanly, so that all replicas of the metadata have the last commit.
+    pub fn stop(&mut self) {
+        kill_process(Pid::from_child(&self.child), Signal::TERM).unwrap();
+        assert!(self.child.wait().unwrap().success(), "{}", self.log());
+    }
+
     /// Makes the server read its settings again.
     pub fn reload(&self) {
         kill_process(Pid::from_child(&self.child), Signal::HUP).unwrap();
