@@ -135,6 +135,8 @@ fn tables_that_were_read_during_their_compaction_are_deleted() {
             db.compact_range_cf(family, None::<&[u8]>, None::<&[u8]>);
             is_done.store(true, Ordering::Relaxed);
         });
+        // The thread of a compaction looks for obsolete files after it has reported its end.
+        db.wait_for_compact(&WaitForCompactOptions::default()).unwrap();
     }
     assert!(tables() > db.live_files().unwrap().len());
     database.delete_obsolete_files().unwrap();
