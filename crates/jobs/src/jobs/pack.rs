@@ -40,6 +40,8 @@ pub struct PackJob {
     pass: Option<PackPass>,
     /// The newest commit at the start of the last pass, and the time from which the next one is due without a newer commit.
     last: Option<(u64, Instant)>,
+    /// The newest commit at an operator's request, until a pass has begun after the reclaim of all deletions up to it.
+    request: Option<u64>,
     /// Time that the last pass has spent on reading rows.
     search: Duration,
     /// Time since which enough content for a small pack has been waiting.
@@ -57,6 +59,7 @@ impl PackJob {
             store,
             pass: None,
             last: None,
+            request: None,
             search: Duration::ZERO,
             waiting_since: None,
             postponed,
@@ -65,7 +68,7 @@ impl PackJob {
     }
 
     async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
-        let is_requested = control.take_request();
+        let is_requested = self.is_requested(control).await?;
         if is_requested {
             self.show_running(control);
         }
@@ -93,6 +96,19 @@ impl PackJob {
                 return Ok(Step::Busy);
             }
         }
+    }
+
+    /// Returns whether a requested pass begins. A deleted blob is garbage only after its reclaim, so a second pass can follow that.
+    async fn is_requested(&mut self, control: &JobControl) -> Result<bool, Error> {
+        let is_new = control.take_request();
+        if is_new {
+            self.request = Some(self.store.newest_commit());
+        }
+        let Some(commit) = self.request.filter(|_| is_new || self.pass.is_none()) else { return Ok(false) };
+        if !self.store.maintenance().awaits_reclaim_until(commit).await? {
+            self.request = None;
+        }
+        Ok(is_new || self.request.is_none())
     }
 
     fn show_running(&mut self, control: &JobControl) {

@@ -240,6 +240,19 @@ async fn a_started_pass_erases_all_deleted_content() {
 }
 
 #[tokio::test]
+async fn a_started_pass_is_repeated_for_deletions_that_were_not_reclaimed_yet() {
+    let store = PackedStore::filled().await;
+    assert!(store.fixture.delete(&store.bucket, "3").await);
+    let mut job = PackJob::new(store.store());
+    start(&mut job).await;
+    store.fixture.reclaim_all().await;
+    assert_eq!(store.fixture.files_with(&body(3, LENGTH)[..999]), 1);
+    until_idle(&mut job).await;
+    store.fixture.reclaim_all().await;
+    assert_eq!(store.fixture.files_with(&body(3, LENGTH)[..999]), 0);
+}
+
+#[tokio::test]
 async fn space_returns_on_a_full_disk() {
     let (disk, settings) = (SimDisk::default(), crate::store::fixture::settings(3));
     let fixture = Fixture::open_on(tempfile::tempdir().unwrap(), Arc::new(disk.clone()), 6, settings);

@@ -204,6 +204,20 @@ impl<'a> BlobMaintenance<'a> {
         Ok((listed.last().copied(), deleted))
     }
 
+    /// Returns whether the reclaim job has yet to process a row of this commit or an earlier one.
+    #[doc(hidden)]
+    pub async fn awaits_reclaim_until(self, commit: u64) -> Result<bool, Error> {
+        let mut after = None;
+        loop {
+            let mut rows = self.reclaim_queue(after, 1024).await?;
+            if rows.iter().any(|(_, row)| row.revision <= commit) {
+                return Ok(true);
+            }
+            let Some((last, _)) = rows.pop() else { return Ok(false) };
+            after = Some(last);
+        }
+    }
+
     /// Returns whether the reclaim job will process the blob.
     pub(super) async fn awaits_reclaim(self, blob: BlobId) -> Result<bool, Error> {
         Ok(self.store.metadata.get::<ReclaimTask>(&keys::reclaim(blob)).await?.is_some())
