@@ -146,9 +146,8 @@ impl PackPolicy {
     ) -> Option<PackCandidate> {
         let (files, data) = code.map_or((copies, 1), |code| (code.width(), code.data));
         let stored_bytes = candidate.stored_bytes * files as u64 / u64::from(data);
-        let may_change =
-            code.is_none() || self.merges || candidate.is_damaged || self.effort == PackEffort::Everything;
-        may_change.then_some(PackCandidate { stored_bytes, ..candidate })
+        (code.is_none() || self.merges || candidate.is_damaged)
+            .then_some(PackCandidate { stored_bytes, ..candidate })
     }
 }
 

@@ -63,7 +63,7 @@ fn an_adopted_pack_keeps_its_garbage_for_a_day() {
 }
 
 #[test]
-fn without_a_parity_shards_become_copies_only_on_request_or_after_damage() {
+fn without_a_parity_shards_become_copies_only_after_damage() {
     let (code, forgotten) =
         (ErasureCode { data: 4, parity: 2, cell_blocks: 8 }, PackPolicy { merges: false, ..POLICY });
     let stored_mib = |policy: PackPolicy, pack, code| {
@@ -75,8 +75,8 @@ fn without_a_parity_shards_become_copies_only_on_request_or_after_damage() {
     assert_eq!(stored_mib(forgotten, pack(30, 90), Some(code)), None);
     assert_eq!(stored_mib(forgotten, pack(30, 90), None), Some(60));
     assert!(stored_mib(forgotten, Pack { state: PackState::Damaged, ..pack(0, 0) }, Some(code)).is_some());
-    assert!(
-        stored_mib(PackPolicy { effort: PackEffort::Everything, ..forgotten }, pack(1, 100), Some(code))
-            .is_some()
+    assert_eq!(
+        stored_mib(PackPolicy { effort: PackEffort::Everything, ..forgotten }, pack(1, 100), Some(code)),
+        None
     );
 }
