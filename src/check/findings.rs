@@ -58,7 +58,7 @@ macro_rules! kinds {
 
 kinds! {
     BlobLost Loss "a referenced blob without a valid copy or enough valid shards",
-        "nothing: restore the object from a backup, or bring back a disk with a copy or shard";
+        "if the metadata is outdated, the sweep looks for it in newer packs; otherwise restore the object from a backup, or bring back a disk with a copy or shard";
     BlobOther Loss "a blob whose content differs from its row",
         "nothing: reads of the object fail or end early; restore it from a backup";
     InlineLost Loss "a missing inline body or list of parts",
