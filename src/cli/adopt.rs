@@ -42,6 +42,11 @@ pub(super) fn run(args: &AdoptionArgs) -> anyhow::Result<()> {
     for hold in &holds {
         say_aside!("Held: {}.", describe(hold));
     }
+    if jobs.iter().any(|job| job == "lifecycle") {
+        say_aside!(
+            "Lifecycle rules count from the original dates of objects, so restored ones can expire at once."
+        );
+    }
     args.confirmation
         .require("adopt", "These jobs delete expired data or change other servers. That cannot be undone.")?;
     for job in &jobs {
