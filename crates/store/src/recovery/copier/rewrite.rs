@@ -99,11 +99,16 @@ impl BlobRewriter<'_> {
         failpoint!("store::rewrite::before_location");
         if !self.store.is_shared() {
             let mut transaction = Transaction::new();
-            if let Some(place) = self.store.local_volumes.packed(blob).await? {
-                self.store.local_volumes.remove_member(&mut transaction, blob, &place);
+            let place = self.store.local_volumes.packed(blob).await?;
+            if let Some(place) = &place {
+                self.store.local_volumes.remove_member(&mut transaction, blob, place);
             }
             guard.replace_rows_of_copy(self.store, &mut transaction);
-            self.store.try_commit(transaction).await?;
+            // The number of blobs includes a member of a pack only while it has files of its own.
+            if self.store.try_commit(transaction).await? && place.is_some_and(|place| !place.record.has_files)
+            {
+                guard.keep();
+            }
         }
         Ok(())
     }

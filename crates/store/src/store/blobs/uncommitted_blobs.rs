@@ -146,7 +146,7 @@ impl BlobGuard {
     }
 
     /// Keeps the blob, because a committed row references it.
-    pub(in crate::store) fn keep(mut self) {
+    pub(crate) fn keep(mut self) {
         self.record_commit();
     }
 
