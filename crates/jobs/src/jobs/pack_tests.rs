@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use futures_util::future::join_all;
 
 use super::*;
+use crate::base::Timestamp;
 use crate::base::VolumeClass;
 use crate::base::VolumeLabel;
 use crate::base::VolumeRole;
@@ -24,6 +25,7 @@ use crate::meta::records::Layout;
 use crate::store::Bucket;
 use crate::store::ChangeOrigin;
 use crate::store::PackBacklog;
+use crate::store::Unthrottled;
 use crate::store::fixture::Fixture;
 use crate::store::fixture::body;
 use crate::store::fixture::drain;
@@ -252,18 +254,37 @@ async fn a_started_pass_is_repeated_for_deletions_that_were_not_reclaimed_yet() 
     assert_eq!(store.fixture.files_with(&body(3, LENGTH)[..999]), 0);
 }
 
-#[tokio::test]
-async fn space_returns_on_a_full_disk() {
+/// Returns a store with one pack, on disks that have only their reserve left.
+async fn on_full_disks() -> PackedStore {
     let (disk, settings) = (SimDisk::default(), crate::store::fixture::settings(3));
     let fixture = Fixture::open_on(tempfile::tempdir().unwrap(), Arc::new(disk.clone()), 6, settings);
     let store = PackedStore::on(fixture.coded(2)).await;
     store.put(0..COUNT).await;
     store.pack_all().await;
-    let full = store.blobs();
     disk.set_available(reserve_bytes(1 << 40) - 1);
+    store
+}
+
+#[tokio::test]
+async fn space_returns_on_a_full_disk() {
+    let store = on_full_disks().await;
+    let full = store.blobs();
     store.delete(0..12).await;
     store.pack_due().await;
     assert!(store.blobs().is_disjoint(&full) && store.unreadable(12..COUNT).await.is_empty());
+}
+
+#[tokio::test]
+async fn a_rewrite_that_would_grow_a_pack_does_not_take_the_reserve() {
+    let store = on_full_disks().await;
+    let (full, maintenance) = (store.blobs(), store.fixture.store.maintenance());
+    store.delete(0..1).await;
+    // Without this volume, the widest code is 3+2.
+    store.fixture.set_reachable(5, false);
+    let mut pass = maintenance.begin_packing(PackEffort::Everything, HashSet::new()).unwrap();
+    while pass.step(maintenance, &Unthrottled).await.unwrap() {}
+    assert!(matches!(pass.report.error, Some(Error::NoSpace)), "{:?}", pass.report.error);
+    assert_eq!(store.blobs(), full);
 }
 
 #[tokio::test]
@@ -374,6 +395,26 @@ async fn the_files_of_a_member_are_deleted_only_if_its_pack_has_it() {
         store.repair().await;
         assert_eq!((store.fixture.widths(), store.lost_keys().await), (vec![(4, 6)], BTreeSet::new()));
     }
+}
+
+#[tokio::test]
+async fn no_member_leaves_a_pack_whose_volumes_are_unreachable() {
+    let store = PackedStore::on(Fixture::new(6, 3).coded(2)).await;
+    store.put(0..COUNT).await;
+    let with_content = |(_, _, path): (_, _, PathBuf)| (std::fs::read(&path).unwrap(), path);
+    let files = Vec::from_iter(store.fixture.part_files().into_iter().map(with_content));
+    store.pack_all().await;
+    files.iter().for_each(|(content, path)| std::fs::write(path, content).unwrap());
+    (3..6).for_each(|number| store.fixture.set_reachable(number, false));
+    let future = Timestamp::from_secs(u64::MAX / 2000);
+    for volume in &store.fixture.volumes[..3] {
+        let swept = store.fixture.store.maintenance().sweep_volume(volume.id(), None, 999, future);
+        assert_eq!(swept.await.unwrap().1, 0);
+    }
+    assert_eq!(store.rows(SystemRow::Packed) as u64, COUNT);
+    (3..6).for_each(|number| store.fixture.set_reachable(number, true));
+    assert_eq!(store.fixture.sweep_all().await as u64, COUNT);
+    assert!(store.unreadable(0..COUNT).await.is_empty());
 }
 
 #[tokio::test]
