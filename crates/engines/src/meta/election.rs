@@ -84,7 +84,7 @@ impl Sequencer {
         if let Some(database) =
             self.members.iter().filter(is_current).find_map(|member| member.replica.database())
         {
-            self.set.lead(Some(database));
+            self.set.replace_leader(database);
         }
     }
 
@@ -155,7 +155,7 @@ impl Sequencer {
             member.replica.has_followed.store(false, Ordering::Release);
         }
         self.set.publish(self.last.number);
-        self.set.lead(Some(Arc::clone(&database)));
+        self.set.replace_leader(Arc::clone(&database));
         // Caches may contain rows of a group that the new leader does not have.
         self.set.anything_changed();
         self.set.elections.fetch_add(1, Ordering::AcqRel);

@@ -386,10 +386,10 @@ impl MetadataStore {
         self.set.has_stopped()
     }
 
-    /// Returns the number of elections since the start. Each can undo commits that reads have seen.
+    /// Returns a number that changes whenever commits that reads have seen may have been undone.
     #[doc(hidden)]
-    pub fn elections(&self) -> u64 {
-        self.set.elections.load(std::sync::atomic::Ordering::Acquire)
+    pub fn read_epoch(&self) -> u64 {
+        self.set.read_epoch()
     }
 }
 

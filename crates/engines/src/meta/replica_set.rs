@@ -36,6 +36,8 @@ pub(super) struct ReplicaSet {
     stopped: AtomicBool,
     /// Number of elections that have ended.
     pub(super) elections: AtomicU64,
+    /// Number of leaders that may have lacked commits which earlier reads had seen.
+    replacements: AtomicU64,
     closing: AtomicBool,
     /// `true` while a migration ends.
     paused: AtomicBool,
@@ -58,6 +60,7 @@ impl ReplicaSet {
             invalidations: Invalidations::default(),
             stopped: AtomicBool::new(true),
             elections: AtomicU64::new(0),
+            replacements: AtomicU64::new(0),
             closing: AtomicBool::new(false),
             paused: AtomicBool::new(false),
             closed: OnceLock::new(),
@@ -74,6 +77,19 @@ impl ReplicaSet {
         let mut leader = self.leader.write();
         self.rows.invalidate();
         *leader = database;
+    }
+
+    /// Sends reads to a database that may lack unacknowledged commits. No read from it can end before the read epoch has changed.
+    pub(super) fn replace_leader(&self, database: Arc<Database>) {
+        let mut leader = self.leader.write();
+        self.rows.invalidate();
+        *leader = Some(database);
+        self.replacements.fetch_add(1, Ordering::AcqRel);
+    }
+
+    /// Returns a number that changes with such a leader, and again when its election has invalidated the caches.
+    pub(super) fn read_epoch(&self) -> u64 {
+        self.replacements.load(Ordering::Acquire) + self.elections.load(Ordering::Acquire)
     }
 
     /// Stops new reads from a database if it is the leader.

@@ -259,7 +259,7 @@ impl Store {
     /// Returns the epoch of the reads that follow.
     #[doc(hidden)]
     pub fn read_epoch(&self) -> ReadEpoch {
-        ReadEpoch(self.metadata.local().map_or(0, |local| local.store().elections()))
+        ReadEpoch(self.metadata.local().map_or(0, |local| local.store().read_epoch()))
     }
 
     /// Checks that a change may succeed without a commit, because the rows that it has read in this epoch are durable. `bucket` is

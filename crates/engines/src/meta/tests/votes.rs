@@ -203,7 +203,7 @@ fn the_only_replica_that_opens_again_answers_reads() {
     write(&meta, 0..3).unwrap();
     wait_for_all(&meta, 3);
     let silent = ["alone1", "alone2"].map(|name| Fault::new("before_report", name, Action::Error));
-    let former = std::sync::Arc::downgrade(&meta.set.leader().unwrap());
+    let (former, epoch) = (std::sync::Arc::downgrade(&meta.set.leader().unwrap()), meta.read_epoch());
     // The first replica fails first, so that it cannot miss its fault.
     let late = || Action::LateError(Duration::from_millis(300));
     let faults = [("alone0", Action::Error), ("alone1", late()), ("alone2", late())]
@@ -215,6 +215,7 @@ fn the_only_replica_that_opens_again_answers_reads() {
     });
     check(&meta, 0..3);
     assert!(meta.has_stopped());
+    assert_ne!(meta.read_epoch(), epoch, "earlier reads may have seen the commit that this replica lacks");
     drop((faults, silent));
     wait_for_all(&meta, 3);
 }
