@@ -109,6 +109,13 @@ impl<'a> ArchiveQueue<'a> {
             return Ok(false);
         }
         let Some(_lock) = self.store.guards.blob_locks.try_lock(id) else { return Ok(false) };
+        // An election may have undone the task since it was read, and given its number to another commit.
+        let epoch = self.store.read_epoch();
+        let current = self.store.metadata.get::<ArchiveDeleteTask>(key).await?;
+        if current.is_none_or(|current| current.revision != row.revision) {
+            return Ok(false);
+        }
+        self.store.confirm_unchanged(epoch, None).await?;
         self.delete_all(&prefix(id)).await?;
         let mut transaction = Transaction::new();
         transaction.expect(Expect::Revision(key.clone(), row.revision));

@@ -231,6 +231,21 @@ async fn an_archive_that_ignores_the_list_prefix_loses_no_files() {
 }
 
 #[tokio::test]
+async fn a_deletion_that_an_election_has_undone_deletes_nothing_in_the_archive() {
+    let remote = Arc::new(Memory::default());
+    let fixture = Fixture::new(1, 1).with_archive(remote.clone());
+    let (bucket, queue) = (fixture.bucket("bucket").await, fixture.store.archive_queue());
+    put(&fixture, &bucket, "key", &body(1, LARGE)).await;
+    settle(&fixture).await;
+    let files = remote.names();
+    assert!(fixture.delete(&bucket, "key").await && !files.is_empty());
+    let [(key, row)] = &queue.discards(None, 9).await.unwrap()[..] else { panic!("not one task") };
+    fixture.store.delete_row(key.clone(), Some(row.revision)).await.unwrap();
+    assert!(!queue.discard(key, row, Timestamp::from_secs(u64::MAX / 2000)).await.unwrap());
+    assert_eq!(remote.names(), files);
+}
+
+#[tokio::test]
 async fn a_restored_object_is_on_the_volumes_until_it_expires() {
     let remote = Arc::new(Memory::default());
     let day = Duration::from_secs(2);
