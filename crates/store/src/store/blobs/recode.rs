@@ -99,9 +99,9 @@ impl BlobMaintenance<'_> {
 
     /// Converts a blob that the caller has locked. A small one then waits for a pack.
     async fn convert<P: Throttle>(self, blob: BlobId, throttle: &P) -> Result<RecodeOutcome, Error> {
-        let volumes = &self.store.local_volumes;
+        let (volumes, epoch) = (&self.store.local_volumes, self.store.read_epoch());
         if let Some(place) = volumes.packed(blob).await? {
-            return self.recode_member(blob, &place, self.wanted_class(blob).await?).await;
+            return self.recode_member(blob, (&place, epoch), self.wanted_class(blob).await?).await;
         }
         if !self.needs_files(blob).await? {
             return Ok(RecodeOutcome::Unchanged);

@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 use std::collections::HashSet;
+use std::ops::ControlFlow;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -84,13 +85,10 @@ impl IncomingContent {
             Some(writer) => writer,
             None if self.blobs.lock().contains_key(&blob) => return Ok(SliceOutcome::Complete),
             None if slice.number > 0 => return Ok(SliceOutcome::Next(0)),
-            // In this order, because a commit ends the first state, and a delete ends the second.
-            None if store.guards.uncommitted_blobs.contains(blob) => return Ok(SliceOutcome::Later),
-            None if store.maintenance().is_referenced(blob).await? => return Ok(SliceOutcome::Complete),
-            None if store.metadata.get::<ReclaimTask>(&keys::reclaim(blob)).await?.is_some() => {
-                return Ok(SliceOutcome::Later);
-            }
-            None => BlobWriter::create(store, blob, slice.part_tail()?).await?,
+            None => match begin_blob(store, slice).await? {
+                ControlFlow::Continue(writer) => writer,
+                ControlFlow::Break(outcome) => return Ok(outcome),
+            },
         };
         writer.write(store, &slice.payload.0).await?;
         if let Some(next) = writer.next_slice() {
@@ -102,3 +100,30 @@ impl IncomingContent {
         Ok(SliceOutcome::Complete)
     }
 }
+
+/// Creates the files for the first slice of a blob, unless this store needs or still deletes files with the same names.
+async fn begin_blob(
+    store: &Store,
+    slice: &BlobSlice,
+) -> Result<ControlFlow<SliceOutcome, BlobWriter>, Error> {
+    let (blob, epoch) = (slice.blob, store.read_epoch());
+    // The sweep may be deleting the files of an earlier attempt.
+    let lock = store.guards.blob_locks.try_lock(blob);
+    // In this order, because a commit ends the first state, and a delete ends the second.
+    if store.guards.uncommitted_blobs.contains(blob) {
+        return Ok(ControlFlow::Break(SliceOutcome::Later));
+    }
+    if store.maintenance().is_referenced(blob).await? {
+        return Ok(ControlFlow::Break(SliceOutcome::Complete));
+    }
+    let awaits_reclaim = store.metadata.get::<ReclaimTask>(&keys::reclaim(blob)).await?.is_some();
+    // An election between the two reads can undo a deletion, so that neither finds a row.
+    if awaits_reclaim || lock.is_none() || store.read_epoch() != epoch {
+        return Ok(ControlFlow::Break(SliceOutcome::Later));
+    }
+    BlobWriter::create(store, blob, slice.part_tail()?).await.map(ControlFlow::Continue)
+}
+
+#[cfg(test)]
+#[path = "incoming_tests.rs"]
+mod tests;

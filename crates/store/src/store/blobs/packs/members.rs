@@ -15,6 +15,7 @@ use crate::meta::records::PackState;
 use crate::meta::records::PackedBlob;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
+use crate::store::ReadEpoch;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::commit::CommitOutcome;
 use crate::store::commit::StagedBlobs;
@@ -123,7 +124,7 @@ impl BlobMaintenance<'_> {
     pub(in crate::store) async fn recode_member(
         self,
         blob: BlobId,
-        row: &Stored<PackedBlob>,
+        (row, epoch): (&Stored<PackedBlob>, ReadEpoch),
         class: Option<VolumeClass>,
     ) -> Result<RecodeOutcome, Error> {
         let volumes = &self.store.local_volumes;
@@ -132,6 +133,8 @@ impl BlobMaintenance<'_> {
             return Ok(RecodeOutcome::Unchanged);
         };
         let slice = SliceReader::open(self.store, blob).await?.read(0).await?;
+        // The new files replace those that the blob may still have, so its move into the pack must be durable.
+        self.store.confirm_unchanged(epoch, None).await?;
         let mut writer = BlobWriter::create_in(self.store, blob, slice.part_tail()?, class).await?;
         writer.write(self.store, &slice.payload.0).await?;
         let guard = writer.finish(self.store).await?;
