@@ -105,7 +105,7 @@ impl PackJob {
             self.request = Some(self.store.newest_commit());
         }
         let Some(commit) = self.request.filter(|_| is_new || self.pass.is_none()) else { return Ok(false) };
-        if !self.store.maintenance().awaits_reclaim_until(commit).await? {
+        if !self.store.maintenance().has_deleted_members_until(commit).await? {
             self.request = None;
         }
         Ok(is_new || self.request.is_none())

@@ -244,7 +244,16 @@ async fn a_started_pass_erases_all_deleted_content() {
 #[tokio::test]
 async fn a_started_pass_is_repeated_for_deletions_that_were_not_reclaimed_yet() {
     let store = PackedStore::filled().await;
-    assert!(store.fixture.delete(&store.bucket, "3").await);
+    // The reclaim of this large object does not concern any pack, and must not delay the second pass.
+    store.fixture.put(&store.bucket, "large", &body(99, 2 << 20)).await;
+    let Layout::Blob(large) = store.fixture.object(&store.bucket, "large").await.unwrap().record.body.layout
+    else {
+        panic!("the object is no blob")
+    };
+    let _lock = store.fixture.lock_blob(large);
+    assert!(
+        store.fixture.delete(&store.bucket, "large").await && store.fixture.delete(&store.bucket, "3").await
+    );
     let mut job = PackJob::new(store.store());
     start(&mut job).await;
     store.fixture.reclaim_all().await;
@@ -254,11 +263,15 @@ async fn a_started_pass_is_repeated_for_deletions_that_were_not_reclaimed_yet() 
     assert_eq!(store.fixture.files_with(&body(3, LENGTH)[..999]), 0);
 }
 
-/// Returns a store with one pack, on disks that have only their reserve left.
-async fn on_full_disks() -> PackedStore {
+async fn on_simulated_disks() -> (SimDisk, PackedStore) {
     let (disk, settings) = (SimDisk::default(), crate::store::fixture::settings(3));
     let fixture = Fixture::open_on(tempfile::tempdir().unwrap(), Arc::new(disk.clone()), 6, settings);
-    let store = PackedStore::on(fixture.coded(2)).await;
+    (disk, PackedStore::on(fixture.coded(2)).await)
+}
+
+/// Returns a store with one pack, on disks that have only their reserve left.
+async fn on_full_disks() -> PackedStore {
+    let (disk, store) = on_simulated_disks().await;
     store.put(0..COUNT).await;
     store.pack_all().await;
     disk.set_available(reserve_bytes(1 << 40) - 1);
@@ -275,6 +288,20 @@ async fn space_returns_on_a_full_disk() {
 }
 
 #[tokio::test]
+async fn gaps_do_not_keep_a_rewrite_from_the_reserve() {
+    let (disk, store) = on_simulated_disks().await;
+    for number in 0..COUNT {
+        store.fixture.put(&store.bucket, &number.to_string(), &body(number, 480 << 10)).await;
+    }
+    store.pack_all().await;
+    let full = store.blobs();
+    disk.set_available(reserve_bytes(1 << 40) - 1);
+    store.delete(0..1).await;
+    store.pack_all().await;
+    assert!(store.blobs().is_disjoint(&full));
+}
+
+#[tokio::test]
 async fn a_rewrite_that_would_grow_a_pack_does_not_take_the_reserve() {
     let store = on_full_disks().await;
     let (full, maintenance) = (store.blobs(), store.fixture.store.maintenance());
@@ -285,6 +312,17 @@ async fn a_rewrite_that_would_grow_a_pack_does_not_take_the_reserve() {
     while pass.step(maintenance, &Unthrottled).await.unwrap() {}
     assert!(matches!(pass.report.error, Some(Error::NoSpace)), "{:?}", pass.report.error);
     assert_eq!(store.blobs(), full);
+}
+
+#[tokio::test]
+async fn without_a_parity_nothing_waits_for_a_pack() {
+    let store = PackedStore::on(Fixture::new(6, 3).coded(2)).await;
+    store.put(0..2).await;
+    store.pack_due().await;
+    assert_eq!(store.store().maintenance().pack_backlog().waiting_blobs, 2);
+    let store = PackedStore { fixture: store.fixture.reopen(), ..store };
+    store.pack_due().await;
+    assert_eq!(store.store().maintenance().pack_backlog(), PackBacklog::default());
 }
 
 #[tokio::test]
@@ -467,6 +505,9 @@ async fn an_adopted_pack_keeps_the_objects_that_the_metadata_does_not_know() {
     assert_eq!(store.fixture.sweep_all().await, 0);
     store.pack_due().await;
     assert!(shards.iter().all(|shard| shard.exists()) && store.unreadable(COUNT / 2..COUNT).await.is_empty());
+    store.delete(COUNT / 2..COUNT + 2).await;
+    store.pack_due().await;
+    assert!(shards.iter().all(|shard| shard.exists()), "also without any object that it knows");
 }
 
 #[tokio::test]

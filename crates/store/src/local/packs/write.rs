@@ -33,8 +33,8 @@ impl LocalPartFiles {
         self.create_copies(&self.members(), pack.0, &new, false).await?.finish(content.tail(pack, 0)).await
     }
 
-    /// Creates all files of a pack that replaces other files. If they take less than `freed_bytes`, they may use a part of the
-    /// reserve.
+    /// Creates all files of a pack that replaces other files. If its members take less than `freed_bytes`, it may use a part of the
+    /// reserve. Both lengths include copies or parity, but no gaps and no index.
     pub(crate) async fn create_pack(
         &self,
         pack: BlobId,
@@ -42,8 +42,8 @@ impl LocalPartFiles {
         class: Option<VolumeClass>,
         freed_bytes: u64,
     ) -> Result<Sink, Error> {
-        let (members, length) = (self.members(), content.length());
-        let (pool, new) = (members.pool(class), |frees_space| new_pack(length, class, frees_space));
+        let (members, length) = (self.members(), content.member_bytes());
+        let (pool, new) = (members.pool(class), |frees_space| new_pack(content.length(), class, frees_space));
         let Some(full) = pool.full_code_for(&new(false)) else {
             let frees_space = length * (members.replicas() as u64) < freed_bytes;
             return self.create_copies(&members, pack, &new(frees_space), false).await;

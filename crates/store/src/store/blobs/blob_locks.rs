@@ -8,10 +8,14 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use crate::base::BlobId;
+use crate::store::Error;
 use crate::sys::timer;
 
 /// Time between two attempts to lock a blob.
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Longest wait for a lock. A paused job keeps its lock until it is resumed.
+const WAIT_MAX: Duration = Duration::from_secs(30);
 
 /// Set of locked blobs.
 #[derive(Default)]
@@ -27,11 +31,13 @@ impl BlobLocks {
     }
 
     /// Waits until a blob is locked. Only the sweep does this, so there is no deadlock.
-    pub(crate) async fn lock(self: &Arc<Self>, blob: BlobId) -> BlobLock {
+    pub(crate) async fn lock(self: &Arc<Self>, blob: BlobId) -> Result<BlobLock, Error> {
+        let begun = timer::now();
         loop {
             match self.try_lock(blob) {
-                Some(lock) => return lock,
-                None => timer::sleep(RETRY_INTERVAL).await,
+                Some(lock) => return Ok(lock),
+                None if timer::since(begun) < WAIT_MAX => timer::sleep(RETRY_INTERVAL).await,
+                None => return Err(Error::unavailable(format!("another job has locked the part {blob}"))),
             }
         }
     }

@@ -21,9 +21,11 @@ use crate::meta::records::ReclaimTask;
 use crate::meta::records::Upload;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
+use crate::store::ReadEpoch;
 use crate::store::Shard;
 use crate::store::UploadTable;
 use crate::sys::failpoint::failpoint;
+use crate::volume::PartName;
 
 /// A reclaim row whose blob is deleted or still referenced, so that only the row is left to delete.
 struct ProcessedRow {
@@ -108,6 +110,13 @@ impl<'a> BlobMaintenance<'a> {
             Some(place) => place.record.has_files,
             None => !is_referenced && volumes.pack(blob).await?.is_none(),
         };
+        // A failed commit that has given the blob new files is invisible until an election, which can still keep it. Other files
+        // are deleted also without a majority, because that can make room for the metadata.
+        if self.store.metadata.has_stopped()
+            && (is_referenced || self.store.guards.uncommitted_blobs.contains(blob))
+        {
+            return Ok(None);
+        }
         if deletes_files || packed.is_some() && !is_referenced {
             // Each commit that makes content needless writes this row. If it is unchanged, that commit is acknowledged, unless an
             // election has undone it between the two reads.
@@ -179,6 +188,7 @@ impl<'a> BlobMaintenance<'a> {
             // The names of shards are only known from their directory. It is read once, and only if it has an orphan.
             let mut names = None;
             for blob in of_directory {
+                let epoch = self.store.read_epoch();
                 if self.is_in_use(*blob).await? || self.awaits_reclaim(*blob).await? {
                     continue;
                 }
@@ -193,25 +203,41 @@ impl<'a> BlobMaintenance<'a> {
                     continue;
                 }
                 if volumes.written(volume, *file).await?.is_some_and(|written| written < before) {
-                    failpoint!("store::sweep::before_unlink");
-                    match volumes.remove_orphan(*blob, files).await {
-                        Ok(()) => deleted += 1,
-                        Err(error) => tracing::debug!(%blob, %error, "an orphan is left to the next pass"),
-                    }
+                    deleted += usize::from(self.delete_orphan(*blob, files, epoch).await?);
                 }
             }
         }
         Ok((listed.last().copied(), deleted))
     }
 
-    /// Returns whether the reclaim job has yet to process a row of this commit or an earlier one.
+    /// Deletes the files of a blob that reads in `epoch` have shown to be an orphan. Returns `false` if they stay.
+    async fn delete_orphan(self, blob: BlobId, files: &[PartName], epoch: ReadEpoch) -> Result<bool, Error> {
+        // A job may have given the blob new files since.
+        let Some(_lock) = self.store.guards.blob_locks.try_lock(blob) else { return Ok(false) };
+        if self.is_in_use(blob).await? {
+            return Ok(false);
+        }
+        // The commit that has made the files needless must not be undone later.
+        self.store.confirm_unchanged(epoch, None).await?;
+        failpoint!("store::sweep::before_unlink");
+        let removed = self.store.local_volumes.remove_orphan(blob, files).await;
+        Ok(removed
+            .inspect_err(|error| tracing::debug!(%blob, %error, "an orphan is left to the next pass"))
+            .is_ok())
+    }
+
+    /// Returns whether the reclaim job has yet to take a blob out of its pack that this commit or an earlier one has deleted.
     #[doc(hidden)]
-    pub async fn awaits_reclaim_until(self, commit: u64) -> Result<bool, Error> {
+    pub async fn has_deleted_members_until(self, commit: u64) -> Result<bool, Error> {
         let mut after = None;
         loop {
             let mut rows = self.reclaim_queue(after, 1024).await?;
-            if rows.iter().any(|(_, row)| row.revision <= commit) {
-                return Ok(true);
+            for blob in rows.iter().filter(|(_, row)| row.revision <= commit).map(|(_, row)| row.record.blob)
+            {
+                if self.store.local_volumes.packed(blob).await?.is_some() && !self.is_referenced(blob).await?
+                {
+                    return Ok(true);
+                }
             }
             let Some((last, _)) = rows.pop() else { return Ok(false) };
             after = Some(last);

@@ -52,6 +52,9 @@ async fn the_sweep_deletes_only_old_orphans() {
     let young =
         fixture.store.maintenance().sweep_volume(volume, None, 100, Timestamp::from_secs(1)).await.unwrap();
     assert_eq!(young.1, 0, "it has just been written");
+    let lock = fixture.lock_blob(orphan);
+    assert_eq!(fixture.sweep_all().await, 0, "a job may be writing it");
+    drop(lock);
     assert_eq!(fixture.sweep_all().await, 1);
     assert!(!path.exists());
     let done = fixture

@@ -59,7 +59,7 @@ impl BlobMaintenance<'_> {
             return Ok(false);
         }
         let (volumes, mut transaction) = (&self.store.local_volumes, Transaction::new());
-        let _lock = self.store.guards.blob_locks.lock(blob).await;
+        let _lock = self.store.guards.blob_locks.lock(blob).await?;
         let whole = PackReader::open(volumes, blob).await?.into_whole().await?;
         volumes.remove_member(&mut transaction, blob, place);
         volumes.put_queued(&mut transaction, blob, Some(whole.tail.footer().file_bytes()));
@@ -125,7 +125,7 @@ impl BlobMaintenance<'_> {
         // The repair job locks lost blobs too. One that this commit left out would become garbage.
         let mut locks = Vec::with_capacity(moves.len());
         for member in moves {
-            locks.push(self.store.guards.blob_locks.lock(member.blob).await);
+            locks.push(self.store.guards.blob_locks.lock(member.blob).await?);
         }
         if self.commit_members((pack, bytes), None, moves).await? {
             tracing::warn!(%pack, blobs = moves.len(), "lost blobs were found in a pack that the metadata did not know");

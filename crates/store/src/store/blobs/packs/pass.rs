@@ -149,8 +149,11 @@ impl PackPass {
             rows.iter().filter_map(|(key, row)| Some((keys::blob_of_system_row(key)?, &row.record)))
         {
             self.backlog.garbage_bytes += pack.garbage_bytes();
-            self.backlog.waiting_blobs +=
-                u64::from(pack.live_members) * u64::from(pack.state == PackState::Batch);
+            self.backlog.waiting_blobs += u64::from(pack.live_members)
+                * u64::from(self.policy.merges && pack.state == PackState::Batch);
+            if self.policy.protects(pack) {
+                continue;
+            }
             // After a crash, the count can include uploads that were never committed, and members that have moved.
             let candidate = self.policy.of_pack(id, pack);
             let may_be_empty = candidate.is_some() || pack.garbage_since.is_some();
@@ -175,7 +178,7 @@ impl PackPass {
         let mut rows =
             blobs.store.metadata.scan::<MemberLength>(SystemRow::PackQueue.row(), after, PAGE).await?;
         for (blob, row) in rows.iter().filter_map(|(key, row)| Some((keys::blob_of_system_row(key)?, row))) {
-            self.backlog.waiting_blobs += 1;
+            self.backlog.waiting_blobs += u64::from(self.policy.merges);
             self.plan(blobs, self.policy.of_single(blob, row.revision, row.record.0)).await?;
         }
         if rows.len() == PAGE {

@@ -94,11 +94,17 @@ impl PackSource {
 }
 
 impl PackPolicy {
+    /// Returns whether a pack must be neither rewritten nor deleted, because its garbage may be objects that the metadata lacks.
+    pub(super) fn protects(&self, pack: &Pack) -> bool {
+        let is_recent = |since| self.now.distance(since) < ADOPTED_AGE_MIN;
+        pack.state == PackState::Adopted
+            && pack.garbage_since.is_some_and(is_recent)
+            && self.effort < PackEffort::Everything
+    }
+
     /// Returns a pack as a candidate, or `None` if it stays as it is.
     pub(super) fn of_pack(&self, id: BlobId, pack: &Pack) -> Option<PackCandidate> {
-        let is_recent = |since| self.now.distance(since) < ADOPTED_AGE_MIN;
-        let is_protected = pack.state == PackState::Adopted && pack.garbage_since.is_some_and(is_recent);
-        if is_protected && self.effort < PackEffort::Everything {
+        if self.protects(pack) {
             return None;
         }
         let divisor = if self.is_nearly_full { GARBAGE_DIVISOR_WHEN_FULL } else { GARBAGE_DIVISOR };
