@@ -121,7 +121,7 @@ def rebuild_a_million(trial):
     """Rebuilds the metadata of a million objects under light load, after one replica was deleted."""
     count = 5_000 if trial.short else 1_000_000
     volumes = trial.directories()
-    trial.serve(volumes, shape=Shape(writers=1, pause=0.05, moves=MOVES))
+    trial.serve(volumes, shape=Shape(writers=1, pause=0.05, moves=MOVES), fills_metadata=True)
     trial.load.lay_base(50, 9_000)
     laid = _lay(trial, count)
     trial.before()
