@@ -6,6 +6,7 @@ use std::collections::VecDeque;
 use super::plan::PackCandidate;
 use super::plan::PackPlan;
 use super::plan::PackPolicy;
+use super::plan::pack_bytes_max;
 use crate::base::BlobId;
 use crate::meta::RowKey;
 use crate::meta::keys;
@@ -72,13 +73,15 @@ impl BlobMaintenance<'_> {
     /// Begins a pass over the packs. Returns `None` if the deployment has none, and no blob that waits for one.
     #[doc(hidden)]
     pub fn begin_packing(self, effort: PackEffort, skipped: HashSet<BlobId>) -> Option<PackPass> {
-        let volumes = &self.store.local_volumes;
+        let (volumes, members) = (&self.store.local_volumes, self.store.local_volumes.members());
+        let sizes = members.pools().iter().flat_map(|pool| &pool.members).map(|(_, bytes)| *bytes);
         volumes.may_have_packs().then(|| PackPass {
             policy: PackPolicy {
                 effort,
                 now: self.store.clock.now(),
                 merges: volumes.packs_small_blobs(),
-                is_nearly_full: volumes.members().pools().iter().any(|pool| !pool.has_room_to_grow()),
+                is_nearly_full: members.pools().iter().any(|pool| !pool.has_room_to_grow()),
+                bytes_max: pack_bytes_max(sizes),
             },
             skipped,
             phase: PackPhase::Garbage(None),
@@ -213,7 +216,7 @@ impl PackPass {
             self.open.push(PackPlan::new(class));
             self.open.len() - 1
         });
-        self.ready.extend(self.open[index].add(&candidate));
+        self.ready.extend(self.open[index].add(&candidate, self.policy.bytes_max));
         Ok(())
     }
 }

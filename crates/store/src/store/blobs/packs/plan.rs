@@ -8,6 +8,7 @@ use crate::base::Timestamp;
 use crate::base::VolumeClass;
 use crate::meta::records::Pack;
 use crate::meta::records::PackState;
+use crate::volume::reserve_bytes;
 
 /// Maximum length of the members of a pack. A new pack is assembled in memory.
 const PACK_BYTES_MAX: u64 = 32 << 20;
@@ -47,6 +48,15 @@ pub(super) struct PackPolicy {
     /// `false` without a parity. Then only garbage is removed.
     pub(super) merges: bool,
     pub(super) is_nearly_full: bool,
+    /// Maximum length of the members of a new pack.
+    pub(super) bytes_max: u64,
+}
+
+/// Returns the maximum length of the members of a pack on volumes of these sizes. A copy must fit well into the half of the reserve
+/// that a rewrite may use.
+pub(super) fn pack_bytes_max(volume_bytes: impl Iterator<Item = u64>) -> u64 {
+    let smallest = volume_bytes.filter(|bytes| *bytes > 0).min().unwrap_or(u64::MAX);
+    (reserve_bytes(smallest) / 4).clamp(2 * PACK_BYTES_MIN, PACK_BYTES_MAX)
 }
 
 /// Files whose content moves to a new pack.
@@ -162,10 +172,10 @@ impl PackPlan {
         Self { class, ..Self::default() }
     }
 
-    /// Adds a source. If it does not fit, returns the plan so far and begins the next one.
-    pub(super) fn add(&mut self, candidate: &PackCandidate) -> Option<Self> {
+    /// Adds a source. If it does not fit into `bytes_max`, returns the plan so far and begins the next one.
+    pub(super) fn add(&mut self, candidate: &PackCandidate, bytes_max: u64) -> Option<Self> {
         let fits =
-            self.bytes + candidate.bytes <= PACK_BYTES_MAX && self.members + candidate.members <= MEMBERS_MAX;
+            self.bytes + candidate.bytes <= bytes_max && self.members + candidate.members <= MEMBERS_MAX;
         let full = (!fits).then(|| std::mem::replace(self, Self::new(self.class)));
         self.sources.push(candidate.source);
         (self.bytes, self.members) = (self.bytes + candidate.bytes, self.members + candidate.members);

@@ -9,6 +9,7 @@ const POLICY: PackPolicy = PackPolicy {
     now: Timestamp::from_secs(100 * DAY),
     merges: true,
     is_nearly_full: false,
+    bytes_max: PACK_BYTES_MAX,
 };
 
 /// Returns a pack of 20 MiB with this percentage of garbage since this day.
@@ -43,15 +44,21 @@ fn garbage_is_removed_by_its_share_or_by_its_age() {
 fn a_plan_ends_at_either_limit() {
     for (bytes, count) in [(1 << 20, 32), (100, 4096)] {
         let (mut plan, single) = (PackPlan::new(None), POLICY.of_single(ID, 1, bytes).unwrap());
-        let full: Vec<_> = (0..=count).filter_map(|_| plan.add(&single)).collect();
+        let full: Vec<_> = (0..=count).filter_map(|_| plan.add(&single, PACK_BYTES_MAX)).collect();
         assert_eq!((full.len(), full[0].sources.len(), plan.sources.len()), (1, count, 1));
     }
 }
 
 #[test]
+fn the_smallest_volume_limits_the_size_of_packs() {
+    let mib = |volumes: &[u64]| pack_bytes_max(volumes.iter().map(|mib| mib << 20)) >> 20;
+    assert_eq!([mib(&[1280, 1 << 20]), mib(&[640, 1280]), mib(&[100]), mib(&[0])], [32, 16, 4, 32]);
+}
+
+#[test]
 fn little_content_waits_and_a_single_file_is_left_alone() {
     let (mut plan, single) = (PackPlan::new(None), POLICY.of_single(ID, 1, 800_000).unwrap());
-    let efforts = [(); 3].map(|()| plan.add(&single).map_or(plan.effort(), |_| None));
+    let efforts = [(); 3].map(|()| plan.add(&single, PACK_BYTES_MAX).map_or(plan.effort(), |_| None));
     assert_eq!(efforts, [None, Some(PackEffort::Everything), Some(PackEffort::Waiting)]);
 }
 
