@@ -25,15 +25,15 @@ use crate::meta::records::Layout;
 use crate::store::Bucket;
 use crate::store::ChangeOrigin;
 use crate::store::PackBacklog;
-use crate::store::Unthrottled;
 use crate::store::fixture::Fixture;
 use crate::store::fixture::body;
 use crate::store::fixture::drain;
 use crate::store::fixture::name;
 use crate::store::fixture::text;
 use crate::sys::clock::SystemClock;
-use crate::sys::disk::SimDisk;
-use crate::volume::reserve_bytes;
+
+#[path = "pack_full_disk_tests.rs"]
+mod full_disk;
 
 const COUNT: u64 = 24;
 const LENGTH: usize = 100_000;
@@ -215,6 +215,7 @@ async fn space_returns_when_a_quarter_is_deleted_and_nothing_is_left_at_the_end(
     store.delete(5..12).await;
     store.pack_due().await;
     assert!(store.fixture.stored_bytes() < bytes * 6 / 10 && store.unreadable(12..COUNT).await.is_empty());
+    assert_eq!(store.store().maintenance().pack_backlog(), PackBacklog::default());
     store.delete(12..COUNT).await;
     store.pack_due().await;
     assert!(store.blobs().is_empty());
@@ -261,57 +262,6 @@ async fn a_started_pass_is_repeated_for_deletions_that_were_not_reclaimed_yet() 
     until_idle(&mut job).await;
     store.fixture.reclaim_all().await;
     assert_eq!(store.fixture.files_with(&body(3, LENGTH)[..999]), 0);
-}
-
-async fn on_simulated_disks() -> (SimDisk, PackedStore) {
-    let (disk, settings) = (SimDisk::default(), crate::store::fixture::settings(3));
-    let fixture = Fixture::open_on(tempfile::tempdir().unwrap(), Arc::new(disk.clone()), 6, settings);
-    (disk, PackedStore::on(fixture.coded(2)).await)
-}
-
-/// Returns a store with one pack, on disks that have only their reserve left.
-async fn on_full_disks() -> PackedStore {
-    let (disk, store) = on_simulated_disks().await;
-    store.put(0..COUNT).await;
-    store.pack_all().await;
-    disk.set_available(reserve_bytes(1 << 40) - 1);
-    store
-}
-
-#[tokio::test]
-async fn space_returns_on_a_full_disk() {
-    let store = on_full_disks().await;
-    let full = store.blobs();
-    store.delete(0..12).await;
-    store.pack_due().await;
-    assert!(store.blobs().is_disjoint(&full) && store.unreadable(12..COUNT).await.is_empty());
-}
-
-#[tokio::test]
-async fn gaps_do_not_keep_a_rewrite_from_the_reserve() {
-    let (disk, store) = on_simulated_disks().await;
-    for number in 0..COUNT {
-        store.fixture.put(&store.bucket, &number.to_string(), &body(number, 480 << 10)).await;
-    }
-    store.pack_all().await;
-    let full = store.blobs();
-    disk.set_available(reserve_bytes(1 << 40) - 1);
-    store.delete(0..1).await;
-    store.pack_all().await;
-    assert!(store.blobs().is_disjoint(&full));
-}
-
-#[tokio::test]
-async fn a_rewrite_that_would_grow_a_pack_does_not_take_the_reserve() {
-    let store = on_full_disks().await;
-    let (full, maintenance) = (store.blobs(), store.fixture.store.maintenance());
-    store.delete(0..1).await;
-    // Without this volume, the widest code is 3+2.
-    store.fixture.set_reachable(5, false);
-    let mut pass = maintenance.begin_packing(PackEffort::Everything, HashSet::new()).unwrap();
-    while pass.step(maintenance, &Unthrottled).await.unwrap() {}
-    assert!(matches!(pass.report.error, Some(Error::NoSpace)), "{:?}", pass.report.error);
-    assert_eq!(store.blobs(), full);
 }
 
 #[tokio::test]

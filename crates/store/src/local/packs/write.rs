@@ -33,6 +33,13 @@ impl LocalPartFiles {
         self.create_copies(&self.members(), pack.0, &new, false).await?.finish(content.tail(pack, 0)).await
     }
 
+    /// Returns whether uploads of this length would fit. The free space may be some seconds old.
+    pub(crate) fn has_room_for_copies(&self, content: &PackContent, class: Option<VolumeClass>) -> bool {
+        let members = self.members();
+        let with_room = members.pool(class).slots.iter().filter(|slot| slot.free_bytes() >= content.length());
+        with_room.count() >= members.replicas()
+    }
+
     /// Creates all files of a pack that replaces other files. If its members take less than `freed_bytes`, it may use a part of the
     /// reserve. Both lengths include copies or parity, but no gaps and no index.
     pub(crate) async fn create_pack(

@@ -20,19 +20,11 @@ use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::Throttle;
 
+pub use super::plan::PackBacklog;
 pub use super::plan::PackEffort;
 
 /// Rows read in one step.
 const PAGE: usize = 1024;
-
-/// The work that a pass has found, and has not done.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct PackBacklog {
-    /// Number of small blobs that wait for a merged pack.
-    pub waiting_blobs: u64,
-    /// Length of the deleted content in packs, without parity.
-    pub garbage_bytes: u64,
-}
 
 /// The outcome of a pass.
 #[derive(Default)]
@@ -92,7 +84,7 @@ impl BlobMaintenance<'_> {
         })
     }
 
-    /// Returns the work that the last complete pass has found.
+    /// Returns the work that the last complete pass has found, and has not done.
     #[doc(hidden)]
     pub fn pack_backlog(self) -> PackBacklog {
         *self.store.inspection.pack_backlog.read()
@@ -115,8 +107,14 @@ impl PackPass {
         throttle: &P,
     ) -> Result<bool, Error> {
         if let Some(plan) = self.ready.pop_front() {
+            let unreadable = self.report.unreadable.len();
             match blobs.rewrite_into_pack(&plan, &mut self.report.unreadable, throttle).await {
-                Ok(is_written) => self.report.written += u64::from(is_written),
+                Ok(is_written) => {
+                    self.report.written += u64::from(is_written);
+                    if is_written && self.report.unreadable.len() == unreadable {
+                        self.backlog.subtract(plan.backlog);
+                    }
+                }
                 // The content is safe where it is, and the status reports full volumes.
                 Err(Error::NoSpace) if !plan.is_due => {}
                 Err(error) => self.report.error = Some(error),
@@ -151,9 +149,10 @@ impl PackPass {
         for (id, pack) in
             rows.iter().filter_map(|(key, row)| Some((keys::blob_of_system_row(key)?, &row.record)))
         {
-            self.backlog.garbage_bytes += pack.garbage_bytes();
-            self.backlog.waiting_blobs += u64::from(pack.live_members)
-                * u64::from(self.policy.merges && pack.state == PackState::Batch);
+            let waits = self.policy.merges && pack.state == PackState::Batch;
+            let waiting_blobs = if waits { pack.live_members.into() } else { 0 };
+            let work = PackBacklog { waiting_blobs, garbage_bytes: pack.garbage_bytes() };
+            self.backlog.add(work);
             if self.policy.protects(pack) {
                 continue;
             }
@@ -164,8 +163,9 @@ impl PackPass {
             if pack.live_members == 0 || may_be_empty && first().await?.is_empty() {
                 // Its space comes back even if no pack can be written.
                 empty.push(id);
+                self.backlog.subtract(work);
             } else {
-                self.plan(blobs, candidate).await?;
+                self.plan(blobs, candidate, work).await?;
             }
         }
         blobs.recount_packs(&empty).await?;
@@ -181,8 +181,9 @@ impl PackPass {
         let mut rows =
             blobs.store.metadata.scan::<MemberLength>(SystemRow::PackQueue.row(), after, PAGE).await?;
         for (blob, row) in rows.iter().filter_map(|(key, row)| Some((keys::blob_of_system_row(key)?, row))) {
-            self.backlog.waiting_blobs += u64::from(self.policy.merges);
-            self.plan(blobs, self.policy.of_single(blob, row.revision, row.record.0)).await?;
+            let work = PackBacklog { waiting_blobs: self.policy.merges.into(), garbage_bytes: 0 };
+            self.backlog.add(work);
+            self.plan(blobs, self.policy.of_single(blob, row.revision, row.record.0), work).await?;
         }
         if rows.len() == PAGE {
             return Ok(PackPhase::Queue(rows.pop().map(|(key, _)| key)));
@@ -196,11 +197,12 @@ impl PackPass {
         Ok(PackPhase::Done)
     }
 
-    /// Adds a candidate to the plan for its class.
+    /// Adds a candidate, whose rewrite does this work, to the plan for its class.
     async fn plan(
         &mut self,
         blobs: BlobMaintenance<'_>,
         candidate: Option<PackCandidate>,
+        work: PackBacklog,
     ) -> Result<(), Error> {
         let Some(candidate) = candidate.filter(|it| !self.skipped.contains(&it.source.id())) else {
             return Ok(());
@@ -217,6 +219,7 @@ impl PackPass {
             self.open.len() - 1
         });
         self.ready.extend(self.open[index].add(&candidate, self.policy.bytes_max));
+        self.open[index].backlog.add(work);
         Ok(())
     }
 }

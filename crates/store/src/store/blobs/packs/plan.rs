@@ -36,8 +36,30 @@ pub enum PackEffort {
     Full,
     /// Also writes smaller packs, because no more content has arrived for them.
     Waiting,
-    /// Packs all small blobs, and removes all garbage.
+    /// Packs all small blobs, and removes any amount of garbage.
     Everything,
+}
+
+/// Work for the job.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct PackBacklog {
+    /// Number of small blobs that wait for a merged pack.
+    pub waiting_blobs: u64,
+    /// Length of the deleted content in packs, without parity.
+    pub garbage_bytes: u64,
+}
+
+impl PackBacklog {
+    pub(super) const fn add(&mut self, other: Self) {
+        self.waiting_blobs += other.waiting_blobs;
+        self.garbage_bytes += other.garbage_bytes;
+    }
+
+    /// Subtracts work that was added before.
+    pub(super) const fn subtract(&mut self, done: Self) {
+        self.waiting_blobs -= done.waiting_blobs;
+        self.garbage_bytes -= done.garbage_bytes;
+    }
 }
 
 /// The circumstances of a pass.
@@ -90,6 +112,8 @@ pub(super) struct PackPlan {
     pub(super) is_due: bool,
     /// Length of the files of all sources.
     pub(super) stored_bytes: u64,
+    /// The work that the new pack does.
+    pub(super) backlog: PackBacklog,
     has_batch: bool,
     bytes: u64,
     members: u32,

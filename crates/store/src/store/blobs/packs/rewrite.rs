@@ -67,7 +67,9 @@ impl BlobMaintenance<'_> {
         }
         let mut is_written = false;
         if !moves.is_empty() {
-            let freed_bytes = if plan.is_due { plan.stored_bytes } else { 0 };
+            // While some volumes take uploads, merges would fill the reserve of the others, and free nothing there.
+            let may_use_reserve = plan.is_due || !volumes.has_room_for_copies(&content, plan.class);
+            let freed_bytes = if may_use_reserve { plan.stored_bytes } else { 0 };
             let sink = volumes.create_pack(pack, &content, plan.class, freed_bytes).await?;
             guard.set_code(sink.code());
             guard.set_written(volumes.write_pack(sink, (&content, self.store.clock.now()), throttle).await?);
