@@ -118,8 +118,8 @@ fn tables_that_were_read_during_their_compaction_are_deleted() {
         (&database.db, database.family(ColumnFamily::Outbox).unwrap(), AtomicBool::new(false));
     let tables =
         || RealDisk.list(&database.path).unwrap().iter().filter(|name| name.ends_with(".sst")).count();
-    // The loop ends with the first compaction whose end a read has overlapped.
-    while database.obsolete_bytes().unwrap() == 0 {
+    // The loop ends with the first compaction whose end a read has overlapped, and that has not just moved a table to another level.
+    while tables() == db.live_files().unwrap().len() {
         is_done.store(false, Ordering::Relaxed);
         db.put_cf(family, "slow to read", vec![1; 16 << 20]).unwrap();
         db.flush_cf(family).unwrap();
@@ -138,7 +138,6 @@ fn tables_that_were_read_during_their_compaction_are_deleted() {
         // The thread of a compaction looks for obsolete files after it has reported its end.
         db.wait_for_compact(&WaitForCompactOptions::default()).unwrap();
     }
-    assert!(tables() > db.live_files().unwrap().len());
     database.delete_obsolete_files().unwrap();
     assert_eq!(tables(), db.live_files().unwrap().len());
 }
