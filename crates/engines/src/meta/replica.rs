@@ -535,7 +535,8 @@ impl ReplicaWorker {
                 timer::block_for(Duration::from_millis(2));
             }
         }
-        self.replica.set_applied(self.last.number);
+        hit("before_follow", &self.replica)?;
+        // The progress is already published. `self.last` may be outdated if the sequencer writes directly.
         self.replica.set_activity(Activity::Follows);
         Ok(())
     }

@@ -160,6 +160,17 @@ fn without_a_quorum_the_remaining_follower_answers_reads() {
     assert!(meta.set.replicas().iter().all(|replica| !replica.has_followed.load(Ordering::Acquire)));
 }
 
+/// The sequencer writes to the only replica directly, and does not wait for its thread.
+#[test]
+fn the_only_replica_reports_the_commits_that_it_got_while_it_was_joining() {
+    let places = Places::new("joins", 1);
+    let _slow = Fault::new("before_follow", "joins0", delay(1000));
+    let meta = places.open();
+    let newest = write(&meta, 0..1).unwrap();
+    wait_for("it leads", || places.role(&meta, 0) == Role::Leader);
+    assert_eq!(meta.replicas()[0].commit, newest);
+}
+
 #[test]
 fn reads_expect_a_leader_while_slow_replicas_are_opened_again() {
     let places = Places::new("busy", 1);
