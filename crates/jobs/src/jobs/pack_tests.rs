@@ -184,6 +184,21 @@ async fn gaps_between_members_are_no_garbage() {
 }
 
 #[tokio::test]
+async fn a_member_of_medium_size_is_read_in_one_piece() {
+    let (store, length) = (PackedStore::on(Fixture::new(6, 3).coded(2)).await, 448 << 10);
+    for number in 0..5 {
+        store.fixture.put(&store.bucket, &number.to_string(), &body(number, length)).await;
+    }
+    store.pack_all().await;
+    for number in 0..5 {
+        let object = store.fixture.object(&store.bucket, &number.to_string()).await.unwrap();
+        let mut reader = store.fixture.store.blobs().open(&object, 0..length as u64).await.unwrap();
+        let first = std::future::poll_fn(|context| reader.poll_next(context)).await.unwrap().unwrap();
+        assert!(first == body(number, length), "{} bytes", first.len());
+    }
+}
+
+#[tokio::test]
 async fn compressed_members_are_read_through_their_frames() {
     let fixture = Fixture::new(6, 3).coded(2);
     let compressing = Arc::into_inner(fixture.store).unwrap().with_compression(true);

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures_util::future::join_all;
 
+use super::AT_ONCE_BYTES;
 use super::LocalPartFiles;
 use super::copies::CopyState;
 use super::open_part::OpenPart;
@@ -133,9 +134,13 @@ impl LocalPartFiles {
     }
 
     pub(crate) fn read_at_once(&self, part: &mut OpenBlob, range: Range<u64>) -> Option<Bytes> {
+        let buffer = match (range.end - range.start) as usize {
+            ..=AT_ONCE_BYTES => self.page_cache_buffers.take(),
+            _ => self.buffers.pool().take(),
+        };
         match &mut part.files {
-            OpenFiles::Copies(copies) => copies.read_at_once(&range, self.page_cache_buffers.take()),
-            OpenFiles::Shards(shards) => shards.read_at_once(&range, self.page_cache_buffers.take()),
+            OpenFiles::Copies(copies) => copies.read_at_once(&range, buffer),
+            OpenFiles::Shards(shards) => shards.read_at_once(&range, buffer),
         }
     }
 }

@@ -526,6 +526,14 @@ impl OpenPart {
         matches!(self, Self::Local(local) if local.lacks_shard(range))
     }
 
+    /// Returns how much is read from the page cache at once.
+    pub(super) fn at_once_bytes(&self) -> u64 {
+        match self {
+            Self::Local(local) => local.at_once_bytes(),
+            Self::Remote(_) => crate::local::AT_ONCE_BYTES as u64,
+        }
+    }
+
     /// Starts to read a range that is needed next. Returns whether it did.
     pub(crate) fn read_ahead(&mut self, range: Range<u64>) -> bool {
         match self {

@@ -10,11 +10,14 @@ use bytes::Bytes;
 
 use super::entry_of;
 use crate::base::BlobId;
+use crate::local::AT_ONCE_BYTES;
 use crate::local::LocalPartFiles;
 use crate::local::open_blob::OpenBlob;
 use crate::meta::records::PackedBlob;
 use crate::resources::Error;
 use crate::resources::read_cache::ReadCache;
+use crate::volume::BLOCK_BYTES;
+use crate::volume::BUFFER_BYTES;
 use crate::volume::PartTail;
 
 /// Blob that is being read from the volumes. All positions are those in its own payload.
@@ -129,6 +132,13 @@ impl OpenContent {
         let PackedBlob { offset, payload_bytes, .. } = member.place;
         (range.start <= range.end && range.end <= payload_bytes.into())
             .then(|| offset + range.start..offset + range.end)
+    }
+
+    /// Returns how much is read from the page cache at once. An attempt starts a disk request for the missing bytes, so a member
+    /// is read in one piece if its blocks fit into a buffer.
+    pub(crate) fn at_once_bytes(&self) -> u64 {
+        let fits = |member: &OpenMember| member.place.payload_bytes as usize <= BUFFER_BYTES - BLOCK_BYTES;
+        (if self.member.as_deref().is_some_and(fits) { BUFFER_BYTES } else { AT_ONCE_BYTES }) as u64
     }
 
     /// Returns the number of bad files since the last call.

@@ -27,7 +27,6 @@ use super::reply::ReadProgress;
 use crate::base::BlobId;
 use crate::crypto::DataKey;
 use crate::crypto::sealed_bytes;
-use crate::local::AT_ONCE_BYTES;
 use crate::meta::keys;
 use crate::meta::records;
 use crate::meta::records::Archived;
@@ -446,8 +445,8 @@ impl SegmentStream {
             return Ok(bytes);
         }
         // A short read opens or decodes the shard that was lacking. The next bytes may be in the page cache again.
-        let chunk_bytes = if self.needs_disk { chunk_bytes } else { chunk_bytes.min(AT_ONCE_BYTES as u64) };
-        self.read_chunk(id, chunk_bytes).await
+        let short = self.part.as_ref().filter(|_| !self.needs_disk).map(|(_, part)| part.at_once_bytes());
+        self.read_chunk(id, short.map_or(chunk_bytes, |short| short.min(chunk_bytes))).await
     }
 
     /// Returns the next bytes if they are in the cache, unless they are already being read ahead.
@@ -469,7 +468,7 @@ impl SegmentStream {
             return Some(bytes);
         }
         let ((id, part), segment) = (self.part.as_mut()?, self.segments.front_mut()?);
-        let range = segment.range.start..chunk_end(&segment.range, chunk_bytes.min(AT_ONCE_BYTES as u64));
+        let range = segment.range.start..chunk_end(&segment.range, chunk_bytes.min(part.at_once_bytes()));
         let bytes = self.parts.read_at_once(part, range.clone());
         match bytes.is_some() {
             true => {
