@@ -54,6 +54,7 @@ use crate::sys::disk::NewFile;
 use crate::sys::disk::Space;
 use crate::sys::disk::is_temporary;
 use crate::sys::disk::minio_data_around;
+use crate::sys::failpoint::failpoint;
 use crate::sys::machine::device_number;
 use flushes::SlowFlushes;
 
@@ -333,7 +334,7 @@ impl Volume {
     #[doc(hidden)]
     pub fn remove_file(&self, name: PartName) -> Result<bool, Error> {
         let path = self.path(name);
-        match self.disk.remove(&path) {
+        match failpoint!("volume::part::before_remove", error).and_then(|()| self.disk.remove(&path)) {
             Ok(()) => Ok(true),
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
                 Err(Error::io("remove", &path, error))

@@ -89,6 +89,7 @@ impl ArchiveJob {
                 Ok(bytes) => control.advance(bytes, 1),
                 // A failed move must not delay the others.
                 Err(error) => {
+                    tracing::warn!(%error, "an object could not be moved to or from the archive; the job will retry");
                     let pause = RETRY_AFTER.max(timer::since(begun) * RETRY_COST_MAX);
                     self.store.archive_queue().postpone(task, self.clock.now().plus(pause)).await?;
                     self.failed_move = Some((timer::now() + pause + ATTEMPT, reason_of(&error)));
@@ -96,25 +97,19 @@ impl ArchiveJob {
                 }
             }
         }
-        let is_busy = self.delete_archived(&mut failed).await? || tasks.len() == MOVES;
-        match failed {
-            Some(error) if !is_busy => Err(error),
-            Some(error) => {
-                tracing::warn!(%error, "an object could not be moved to or from the archive, or could not be deleted there; the job will retry");
-                Ok(Step::Busy)
-            }
-            None if is_busy => Ok(Step::Busy),
-            None => match &self.failed_move {
-                Some((until, reason)) if timer::now() < *until => {
-                    Err(Error::Unavailable { reason: reason.clone() })
-                }
-                _ => Ok(Step::Idle),
-            },
-        }
+        self.failed_move.take_if(|(until, _)| timer::now() >= *until);
+        let pending = self.failed_move.clone().map(|(_, reason)| Error::Unavailable { reason });
+        control.set_obstacle(pending.as_ref().map(ToString::to_string));
+        let is_busy = self.delete_archived(&mut failed, control).await? || tasks.len() == MOVES;
+        if is_busy { Ok(Step::Busy) } else { failed.or(pending).map_or(Ok(Step::Idle), Err) }
     }
 
     /// Deletes the next archived objects. Returns whether there may be more.
-    async fn delete_archived(&mut self, failed: &mut Option<Error>) -> Result<bool, Error> {
+    async fn delete_archived(
+        &mut self,
+        failed: &mut Option<Error>,
+        control: &JobControl,
+    ) -> Result<bool, Error> {
         if timer::now() < self.rest.0 {
             return Ok(false);
         }
@@ -122,16 +117,17 @@ impl ArchiveJob {
         for (key, row) in &rows {
             match self.store.archive_queue().discard(key, row, self.clock.now()).await {
                 Ok(is_deleted) => self.rest.1 += u32::from(!is_deleted),
-                Err(error) => *failed = failed.take().or(Some(error)),
+                Err(error) => {
+                    control.report_task_failure(&error);
+                    failed.get_or_insert(error);
+                }
             }
         }
         let is_full = rows.len() == DELETES;
         self.after = rows.into_iter().last().map(|(key, _)| key).filter(|_| is_full);
         if !is_full {
-            self.rest = (
-                timer::now() + if failed.is_none() { REST_PER_ROW * self.rest.1 } else { Duration::ZERO },
-                0,
-            );
+            let rest = REST_PER_ROW * self.rest.1;
+            self.rest = (timer::now() + if control.end_pass() { rest.min(RETRY_AFTER) } else { rest }, 0);
         }
         Ok(is_full)
     }

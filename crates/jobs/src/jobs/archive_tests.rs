@@ -62,3 +62,18 @@ async fn the_job_has_failed_until_the_next_attempt_succeeds() {
     control.command(Command::Start);
     assert_eq!(job.step(&control).await.unwrap(), Step::Idle);
 }
+
+#[tokio::test]
+async fn the_job_has_failed_also_while_it_has_a_backlog() {
+    let fixture = Fixture::new(1, 1).with_archive(Arc::new(ReadOnly::default()));
+    let bucket = fixture.bucket("bucket").await;
+    for number in 0..2 * MOVES as u64 {
+        let new = NewObject { storage_class: "GLACIER".to_owned(), ..NewObject::default() };
+        let (key, staged) = (name(&number.to_string()), fixture.stage(&body(number, LARGE)).await);
+        fixture.store.objects().put_object(&bucket, &key, new, staged, always).await.unwrap();
+    }
+    let mut job = ArchiveJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock));
+    let control = JobControl::new("archive", 0, Arc::default(), Arc::new(SystemClock));
+    assert_eq!(job.step(&control).await.unwrap(), Step::Busy);
+    assert_eq!(control.status().state, crate::jobs::State::Failed);
+}

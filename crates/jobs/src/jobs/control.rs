@@ -4,6 +4,7 @@
 //! limit that the job sets itself (a scrub is spread over days), and requests of clients: while there are
 //! any, a job sleeps for a multiple of the time it worked.
 
+use std::fmt::Display;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering;
@@ -81,6 +82,8 @@ struct Shared {
     last_error: Option<String>,
     /// Reason why a part of the work cannot be done, while the steps go on with the rest.
     obstacle: Option<String>,
+    /// The first failure of a task in the running pass, and in the one before.
+    task_failures: [Option<String>; 2],
     /// The rate limit is used up until this time.
     used_until: Instant,
 }
@@ -107,6 +110,7 @@ impl JobControl {
             last_success: None,
             last_error: None,
             obstacle: None,
+            task_failures: [None, None],
             used_until: now,
         };
         let (changes, watchdog) = (watch::channel(()).0, Watchdog::default());
@@ -136,6 +140,29 @@ impl JobControl {
         self.shared.lock().obstacle = obstacle;
     }
 
+    /// Reports a task that the job leaves to its next pass, so that the others go on. The job shows as failed until a whole pass
+    /// has had no such task.
+    pub(super) fn report_task_failure(&self, reason: impl Display) {
+        let (mut shared, reason) = (self.shared.lock(), reason.to_string());
+        if shared.task_failures.iter().all(Option::is_none) {
+            tracing::warn!(job = self.name, reason, "a task of the job failed; its next pass will retry");
+        }
+        shared.task_failures[0].get_or_insert(reason);
+    }
+
+    /// Ends a pass over all tasks. Returns whether one of them has failed.
+    pub(super) fn end_pass(&self) -> bool {
+        let failures = &mut self.shared.lock().task_failures;
+        *failures = [None, failures[0].take()];
+        failures[1].is_some()
+    }
+
+    /// Forgets the obstacle and the failed tasks, because another server runs the job.
+    pub(super) fn forget_failures(&self) {
+        let mut shared = self.shared.lock();
+        (shared.obstacle, shared.task_failures) = (None, [None, None]);
+    }
+
     pub(super) fn is_held(&self) -> bool {
         self.shared.lock().is_held
     }
@@ -147,7 +174,7 @@ impl JobControl {
         let Progress { done_bytes, total_bytes, done_items, total_items } = shared.progress;
         let state = match shared.state {
             _ if shared.is_paused() || shared.is_held => State::Paused,
-            _ if alarm.is_some() || shared.obstacle.is_some() => State::Failed,
+            _ if alarm.is_some() || shared.lasting_failure().is_some() => State::Failed,
             state => state,
         };
         JobStatus {
@@ -161,7 +188,9 @@ impl JobControl {
             started: shared.started,
             eta_seconds: (state == State::Running).then(|| shared.eta_seconds()).flatten(),
             last_finished: shared.last_finished,
-            last_error: alarm.or_else(|| shared.last_error.clone()).or_else(|| shared.obstacle.clone()),
+            last_error: alarm
+                .or_else(|| shared.last_error.clone())
+                .or_else(|| shared.lasting_failure().cloned()),
         }
     }
 
@@ -308,7 +337,7 @@ impl JobControl {
     pub(super) fn note_step(&self) {
         let mut shared = self.shared.lock();
         let has_run = !shared.is_held && !shared.is_paused();
-        if has_run && shared.last_error.is_none() && shared.obstacle.is_none() {
+        if has_run && shared.last_error.is_none() && shared.lasting_failure().is_none() {
             shared.last_success = Some(self.clock.now());
         }
     }
@@ -360,6 +389,11 @@ impl JobControl {
 }
 
 impl Shared {
+    /// Returns a failure that steps without an error do not end.
+    fn lasting_failure(&self) -> Option<&String> {
+        self.obstacle.iter().chain(self.task_failures.iter().flatten()).next()
+    }
+
     fn is_paused(&self) -> bool {
         self.paused.load(Ordering::Relaxed)
     }

@@ -101,6 +101,8 @@ pub use sweep::OrphanSweepJob;
 pub use sweep::SweepSettings;
 pub use usage_history::UsageHistoryJob;
 
+#[cfg(all(test, feature = "failpoints"))]
+mod failure_tests;
 #[cfg(test)]
 mod fixture;
 #[cfg(test)]

@@ -24,6 +24,7 @@ use crate::store::Error;
 use crate::store::Placement;
 use crate::store::RepairOutcome;
 use crate::store::Store;
+use crate::store::VolumeState;
 use crate::sys::clock::Clock;
 use crate::sys::timer;
 
@@ -57,6 +58,8 @@ pub struct RebalanceJob {
     census_started: Instant,
     /// True if the last pass could not move all copies.
     has_unmoved: bool,
+    /// Number of passes in a row that have moved nothing, and have left surplus files.
+    fruitless_passes: u32,
 }
 
 enum Phase {
@@ -71,6 +74,8 @@ enum Phase {
         waiting: Vec<(BlobId, Option<BlobLocation>)>,
         moved: u64,
         unmoved: u64,
+        /// True if a blob was complete on its home volumes, and none of its other files was deleted.
+        has_surplus: bool,
     },
 }
 
@@ -84,6 +89,7 @@ impl RebalanceJob {
             last_placement: None,
             census_started: timer::now(),
             has_unmoved: false,
+            fruitless_passes: 0,
         }
     }
 
@@ -160,6 +166,7 @@ impl RebalanceJob {
         let mut next = Box::new(self.store.maintenance().begin_census());
         let total_items = census.misplaced() + next.balance_after(&census);
         if total_items == 0 {
+            self.note_drain(false, control);
             return Ok(Step::Idle);
         }
         tracing::info!(
@@ -169,26 +176,44 @@ impl RebalanceJob {
         );
         let total_bytes = census.misplaced_bytes();
         control.begin(Progress { total_bytes, total_items, ..Progress::default() });
-        self.phase = Phase::Moving { census: next, shard: 0, waiting: Vec::new(), moved: 0, unmoved: 0 };
+        self.phase = Phase::Moving {
+            census: next,
+            shard: 0,
+            waiting: Vec::new(),
+            moved: 0,
+            unmoved: 0,
+            has_surplus: false,
+        };
         Ok(Step::Busy)
     }
 
+    /// Reports a drain that makes no progress in a second pass, because files cannot be deleted.
+    fn note_drain(&mut self, is_fruitless: bool, control: &JobControl) {
+        let drained = self.store.volumes().list().into_iter().find(|it| it.state == VolumeState::Draining);
+        self.fruitless_passes = if is_fruitless && drained.is_some() { self.fruitless_passes + 1 } else { 0 };
+        control.set_obstacle(drained.filter(|_| self.fruitless_passes > 1).map(|volume| {
+            let path = volume.path.display();
+            format!("files cannot be deleted from {path}, which is being drained; check its permissions and whether it is read-only")
+        }));
+    }
+
     async fn move_batch(&mut self, control: &JobControl) -> Result<Step, Error> {
-        let Phase::Moving { census, shard, waiting, moved, unmoved } = &mut self.phase else {
+        let Phase::Moving { census, shard, waiting, moved, unmoved, has_surplus } = &mut self.phase else {
             return Ok(Step::Idle);
         };
         if waiting.is_empty() {
             if *shard == SHARDS {
                 self.has_unmoved = *unmoved > 0;
-                let (moved, unmoved) = (*moved, *unmoved);
+                let (moved, unmoved, has_surplus) = (*moved, *unmoved, *has_surplus);
                 tracing::info!(
                     moved,
                     left = unmoved,
                     "finished moving copies to the volumes where they belong"
                 );
-                // If copies were moved, a new census checks the result.
+                self.note_drain(moved == 0 && has_surplus, control);
+                // A new census checks the result. Another job may also have deleted the surplus files.
                 self.phase = Phase::Resting;
-                if moved > 0 {
+                if moved > 0 || self.fruitless_passes == 1 {
                     self.last_placement = None;
                     return Ok(Step::Busy);
                 }
@@ -210,6 +235,9 @@ impl RebalanceJob {
         while let Some(repaired) = moving.next().await {
             let repaired = repaired?;
             control.advance(repaired.bytes, repaired.removed as u64);
+            if repaired.removed > 0 {
+                control.set_obstacle(None);
+            }
             match repaired.outcome {
                 RepairOutcome::Unreferenced => {}
                 // A blob counts as moved only if something was done. Otherwise each census would find it
@@ -217,7 +245,10 @@ impl RebalanceJob {
                 RepairOutcome::Healthy if repaired.copies + repaired.removed + repaired.quarantined > 0 => {
                     *moved += 1
                 }
-                _ => *unmoved += 1,
+                outcome => {
+                    (*unmoved, *has_surplus) =
+                        (*unmoved + 1, *has_surplus || outcome == RepairOutcome::Healthy)
+                }
             }
         }
         waiting.truncate(waiting.len() - batch.len());

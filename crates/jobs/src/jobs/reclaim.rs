@@ -9,7 +9,6 @@ use super::worker::Sharing;
 use super::worker::Step;
 use super::worker::StepFuture;
 use crate::meta::RowKey;
-use crate::store::Shard;
 use crate::store::Store;
 
 /// Rows handled in one step.
@@ -20,16 +19,18 @@ pub struct ReclaimJob {
     store: Arc<Store>,
     /// Last row that was handled in this pass. Rows before it wait for running reads.
     after: Option<RowKey>,
+    /// `true` if a deletion has failed in the last pass.
+    has_failed: bool,
 }
 
 impl ReclaimJob {
     /// Creates the job. It starts with the oldest row.
     pub fn new(store: Arc<Store>) -> Self {
-        Self { store, after: None }
+        Self { store, after: None, has_failed: false }
     }
 
-    async fn drain(&mut self, shard: Shard) -> Result<Step, crate::store::Error> {
-        let rows = self.store.maintenance().reclaim_shard(shard, self.after.take(), BATCH).await?;
+    async fn drain(&mut self, control: &JobControl) -> Result<Step, crate::store::Error> {
+        let rows = self.store.maintenance().reclaim_shard(control.shard(), self.after.take(), BATCH).await?;
         let is_full = rows.len() == BATCH;
         let mut failed = None;
         for ((_, row), outcome) in rows.iter().zip(self.store.maintenance().reclaim_many(&rows).await) {
@@ -46,10 +47,18 @@ impl ReclaimJob {
             }
         }
         self.after = rows.last().filter(|_| is_full).map(|(key, _)| key.clone());
-        match failed {
-            Some(error) if !is_full => Err(error),
-            _ => Ok(if is_full { Step::Busy } else { Step::Idle }),
+        if self.has_failed && failed.is_none() && !is_full {
+            failed = self.store.maintenance().check_deletions().await.err();
         }
+        // The status reports a missing majority only for as long as it lasts.
+        if let Some(error) = failed.as_ref().filter(|_| self.store.health().check_majority().is_ok()) {
+            control.report_task_failure(error);
+        }
+        if is_full {
+            return Ok(Step::Busy);
+        }
+        self.has_failed = control.end_pass();
+        failed.map_or(Ok(Step::Idle), Err)
     }
 }
 
@@ -71,6 +80,6 @@ impl Job for ReclaimJob {
     }
 
     fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {
-        Box::pin(self.drain(control.shard()))
+        Box::pin(self.drain(control))
     }
 }

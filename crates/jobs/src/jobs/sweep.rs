@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 use std::time::Duration;
+use std::time::Instant;
 
 use super::JobControl;
 use super::Progress;
@@ -20,6 +21,7 @@ use crate::store::Error;
 use crate::store::PartListing;
 use crate::store::Store;
 use crate::sys::clock::Clock;
+use crate::sys::timer;
 
 /// Part files or rows handled in one step.
 const BATCH: usize = 512;
@@ -29,6 +31,10 @@ const KEEP_ENDED: Duration = Duration::from_secs(24 * 3600);
 
 /// Error code of a listing in a bucket without an index. Its operator has chosen to do without the search for orphans.
 const NO_INDEX: &str = "MethodNotAllowed";
+
+/// A pass that has failed in part is repeated after this many times its duration, and after [`RETRY_MAX`] at the latest.
+const RETRY_COST_MAX: u32 = 5;
+const RETRY_MAX: Duration = Duration::from_secs(300);
 
 /// Position in a pass.
 enum Cursor {
@@ -47,8 +53,9 @@ pub struct OrphanSweepJob {
     settings: LiveSetting<SweepSettings>,
     cursor: Cursor,
     listing: Option<PartListing>,
-    /// `true` if the last listing of the part store has failed.
-    is_unlisted: bool,
+    began: Instant,
+    /// Duration of the last pass, if it has failed in part.
+    failed_pass: Option<Duration>,
     removed: usize,
 }
 
@@ -83,7 +90,8 @@ impl OrphanSweepJob {
             settings: settings.into(),
             cursor: Cursor::PartFiles(0, None),
             listing: None,
-            is_unlisted: false,
+            began: timer::now(),
+            failed_pass: None,
             removed: 0,
         }
     }
@@ -91,7 +99,7 @@ impl OrphanSweepJob {
     async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
         if matches!(self.cursor, Cursor::PartFiles(0, None)) {
             // Volumes may have been added or removed since the last pass.
-            self.volumes = self.store.volumes().ids();
+            (self.volumes, self.began) = (self.store.volumes().ids(), timer::now());
             control.begin(Progress { total_items: self.volumes.len() as u64, ..Progress::default() });
         }
         self.cursor = match &self.cursor {
@@ -105,6 +113,7 @@ impl OrphanSweepJob {
                 Some(last) => Cursor::FinishedUploads(Some(last)),
                 None => {
                     self.log_removed();
+                    self.failed_pass = control.end_pass().then(|| timer::since(self.began));
                     self.cursor = Cursor::PartFiles(0, None);
                     return Ok(Step::Idle);
                 }
@@ -123,18 +132,17 @@ impl OrphanSweepJob {
             return Ok(Cursor::PartStore);
         };
         let age = self.settings.get().age.as_millis() as u64;
-        let before = Timestamp::from_millis(self.clock.now().as_millis().saturating_sub(age));
-        let (last, removed) = match self.store.maintenance().sweep_volume(*volume, after, BATCH, before).await
-        {
-            Ok(swept) => swept,
-            // A volume that does not respond must not block the others.
-            Err(error) => {
-                tracing::warn!(%volume, %error, "the volume could not be swept; the next pass will retry");
-                (None, 0)
-            }
-        };
-        self.removed += removed;
-        Ok(match last {
+        // After a jump of the clock, the age of a file is unknown.
+        let now = if self.store.holds().doubts_clock().await? { 0 } else { self.clock.now().as_millis() };
+        let (blobs, before) = (self.store.maintenance(), Timestamp::from_millis(now.saturating_sub(age)));
+        let page = blobs.sweep_page(*volume, after, BATCH, before).await?;
+        if let Some(error) = page.failure.filter(|_| blobs.has_all_volumes()) {
+            control.report_task_failure(format_args!(
+                "orphans on the volume {volume} cannot be deleted: {error}"
+            ));
+        }
+        self.removed += page.deleted;
+        Ok(match page.last {
             Some(last) => Cursor::PartFiles(number, Some(last)),
             None => {
                 control.advance(0, 1);
@@ -147,14 +155,13 @@ impl OrphanSweepJob {
         let Some(listing) = &mut self.listing else { return Ok(Cursor::OpenUploads(None)) };
         let page = listing.next().await;
         let error = page.as_ref().err().map(ToString::to_string).filter(|error| !error.contains(NO_INDEX));
-        let obstacle = error.map(|error| format!("the part store cannot be searched for orphans: {error}"));
         // A part store that cannot be listed must not block the other steps.
         let Ok(Some(names)) = page else {
-            if let Some(obstacle) = obstacle.as_ref().filter(|_| !self.is_unlisted) {
-                tracing::warn!("{obstacle}");
+            if let Some(error) = error {
+                control.report_task_failure(format_args!(
+                    "the part store cannot be searched for orphans: {error}"
+                ));
             }
-            self.is_unlisted = obstacle.is_some();
-            control.set_obstacle(obstacle);
             self.listing = None;
             return Ok(Cursor::OpenUploads(None));
         };
@@ -199,7 +206,9 @@ impl Job for OrphanSweepJob {
 
     fn pause(&self) -> Duration {
         let pause = self.settings.get().pause;
-        if self.is_unlisted { pause.min(self.pause_after_error()) } else { pause }
+        self.failed_pass.map_or(pause, |took| {
+            pause.min((took * RETRY_COST_MAX).clamp(self.pause_after_error(), RETRY_MAX))
+        })
     }
 
     fn reset(&mut self) {

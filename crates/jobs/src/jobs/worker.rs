@@ -351,7 +351,7 @@ async fn run_shared(
 ) -> Result<Step, Error> {
     match lease.hold().await? {
         LeaseOutcome::Taken => {
-            control.set_obstacle(None);
+            control.forget_failures();
             control.set_held(state_writer.store.holds().is_held(job.name()).await?);
             state_writer.exchange(control, false, None).await?;
             return Ok(Step::Idle);

@@ -28,6 +28,9 @@ pub(crate) enum CopyState {
     Unreachable(String),
 }
 
+/// The only reason for [`CopyState::Unreachable`] that is no failure.
+pub(super) const BEING_WRITTEN: &str = "it is being written";
+
 /// Copy that is being written to one volume. If it is dropped before it is complete, a thread of the volume
 /// deletes its file, because the disk may hang.
 pub(crate) struct NewCopy {
@@ -88,7 +91,7 @@ impl VolumeSlot {
         });
         match opened.await {
             Ok(Some(reader)) => CopyState::Valid(reader),
-            Ok(None) => CopyState::Unreachable("it is being written".to_owned()),
+            Ok(None) => CopyState::Unreachable(BEING_WRITTEN.to_owned()),
             Err(failure) if failure.is_not_found() => CopyState::Missing,
             Err(failure) if failure.is_bad_copy() => CopyState::Bad(failure.to_string()),
             Err(failure) => CopyState::Unreachable(failure.to_string()),

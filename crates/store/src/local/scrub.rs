@@ -1,8 +1,10 @@
 //! Complete reads of single files, and checks of parity. Wrong parity has a right checksum, so only the data shows it.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::LocalPartFiles;
+use super::copies::BEING_WRITTEN;
 use super::copies::CopyState;
 use super::files_at;
 use super::open_shards::OpenShards;
@@ -21,6 +23,9 @@ use crate::volume::PartReader;
 /// Number of bytes verified at once. This is enough for the full speed of a disk, and few enough that clients do not wait
 /// long for the disk.
 const VERIFY_BYTES: u64 = 2 << 20;
+
+/// Time after which a file is opened once more, for example after a lack of file descriptors, before it counts as unread.
+const SHORTAGE_MAX: Duration = Duration::from_secs(1);
 
 /// Result of reading a file.
 pub(crate) enum FileVerdict {
@@ -51,10 +56,15 @@ impl LocalPartFiles {
         let recorded =
             location.iter().flat_map(|it| files_at(it, blob)).find(|(holder, _)| *holder == volume);
         let name = recorded.map_or(blob.into(), |(_, name)| name);
-        let reader = match self.look_for(slot, name).await {
+        let mut state = self.look_for(slot, name).await;
+        if matches!(&state, CopyState::Unreachable(why) if why != BEING_WRITTEN && slot.answers()) {
+            timer::sleep(SHORTAGE_MAX).await;
+            state = self.look_for(slot, name).await;
+        }
+        let reader = match state {
             CopyState::Valid(reader) => reader,
             CopyState::Missing => return Ok((FileVerdict::Absent, 0)),
-            CopyState::Unreachable(_) if slot.answers() => return Ok((FileVerdict::Absent, 0)),
+            CopyState::Unreachable(why) if why == BEING_WRITTEN => return Ok((FileVerdict::Absent, 0)),
             CopyState::Unreachable(why) => return Ok((FileVerdict::Unread(why), 0)),
             CopyState::Bad(why) => return Ok((FileVerdict::Bad(why), 0)),
         };

@@ -36,6 +36,7 @@ pub(super) mod scrub;
 pub(super) mod stage;
 mod stage_inline;
 pub(super) mod suspect_blobs;
+mod sweep;
 pub(crate) mod uncommitted_blobs;
 mod upload_compression;
 

@@ -7,8 +7,6 @@ use futures_util::stream;
 use super::blob_locks::BlobLock;
 use crate::base::BlobId;
 use crate::base::BucketId;
-use crate::base::Timestamp;
-use crate::base::VolumeId;
 use crate::meta::Expect;
 use crate::meta::RowKey;
 use crate::meta::Stored;
@@ -21,11 +19,9 @@ use crate::meta::records::ReclaimTask;
 use crate::meta::records::Upload;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
-use crate::store::ReadEpoch;
 use crate::store::Shard;
 use crate::store::UploadTable;
 use crate::sys::failpoint::failpoint;
-use crate::volume::PartName;
 
 /// A reclaim row whose blob is deleted or still referenced, so that only the row is left to delete.
 struct ProcessedRow {
@@ -172,58 +168,11 @@ impl<'a> BlobMaintenance<'a> {
         Ok(!self.store.metadata.scan::<Empty>(keys::blobrefs(blob), None, 1).await?.is_empty())
     }
 
-    /// Checks up to `limit` part files of a volume after `after`, and deletes the orphans among them: files that were
-    /// written before `before`, that no row references and that no running upload owns. Returns the last blob that was
-    /// checked, and the number of deleted blobs.
-    pub async fn sweep_volume(
-        self,
-        volume: VolumeId,
-        after: Option<BlobId>,
-        limit: usize,
-        before: Timestamp,
-    ) -> Result<(Option<BlobId>, usize), Error> {
-        let listed = self.store.local_volumes.list(volume, after, limit).await?;
-        let (volumes, mut deleted) = (&self.store.local_volumes, 0);
-        for of_directory in listed.chunk_by(|a, b| a.as_bytes()[0] == b.as_bytes()[0]) {
-            // The names of shards are only known from their directory. It is read once, and only if it has an orphan.
-            let mut names = None;
-            for blob in of_directory {
-                let epoch = self.store.read_epoch();
-                if self.is_in_use(*blob).await? || self.awaits_reclaim(*blob).await? {
-                    continue;
-                }
-                let names = match &mut names {
-                    Some(names) => names,
-                    None => names.insert(volumes.list_directory(volume, blob.as_bytes()[0]).await?),
-                };
-                let names = &names[names.partition_point(|name| name.blob < *blob)..];
-                let files = &names[..names.partition_point(|name| name.blob == *blob)];
-                let Some(file) = files.first() else { continue };
-                if Box::pin(self.adopt_orphan(volume, *file)).await? {
-                    continue;
-                }
-                if volumes.written(volume, *file).await?.is_some_and(|written| written < before) {
-                    deleted += usize::from(self.delete_orphan(*blob, files, epoch).await?);
-                }
-            }
-        }
-        Ok((listed.last().copied(), deleted))
-    }
-
-    /// Deletes the files of a blob that reads in `epoch` have shown to be an orphan. Returns `false` if they stay.
-    async fn delete_orphan(self, blob: BlobId, files: &[PartName], epoch: ReadEpoch) -> Result<bool, Error> {
-        // A job may have given the blob new files since.
-        let Some(_lock) = self.store.guards.blob_locks.try_lock(blob) else { return Ok(false) };
-        if self.is_in_use(blob).await? {
-            return Ok(false);
-        }
-        // The commit that has made the files needless must not be undone later.
-        self.store.confirm_unchanged(epoch, None).await?;
-        failpoint!("store::sweep::before_unlink");
-        let removed = self.store.local_volumes.remove_orphan(blob, files).await;
-        Ok(removed
-            .inspect_err(|error| tracing::debug!(%blob, %error, "an orphan is left to the next pass"))
-            .is_ok())
+    /// Checks that the part store accepts deletions, with a part that does not exist. A refused deletion is repeated only after
+    /// the reclaim delay. Volumes need no such check.
+    #[doc(hidden)]
+    pub async fn check_deletions(self) -> Result<(), Error> {
+        if self.store.is_shared() { self.store.parts.remove(self.store.new_blob_id()).await } else { Ok(()) }
     }
 
     /// Returns whether the reclaim job has yet to take a blob out of its pack that this commit or an earlier one has deleted.

@@ -40,12 +40,8 @@ impl BlobMaintenance<'_> {
             Some(place) => self.adopt_files(orphan, &place, unreachable == 0).await,
             None => self.adopt_lost_members(orphan, unreachable == 0).await,
         };
-        let keep = |error| {
-            tracing::warn!(%orphan, %error, "an orphan cannot be checked, and is left to the next pass");
-            true
-        };
         // An unreachable volume may have the shards without which a blob cannot be read.
-        Ok(adopted.unwrap_or_else(keep) || unreachable > 0)
+        if unreachable > 0 { Ok(true) } else { adopted }
     }
 
     /// Returns whether a blob with files of its own is lost in its pack. If these files are intact, it leaves the pack.
