@@ -137,6 +137,7 @@ impl Sequencer {
 
     /// Makes a replica with a known position the leader, which answers reads and which the others follow.
     fn lead(&mut self, slot: u64) {
+        let settled = self.election().settled_commit();
         let Some(member) = self.members.iter_mut().find(|member| member.slot() == slot) else { return };
         let Phase::Opened(position) = &member.phase else { return };
         let position = position.clone();
@@ -156,6 +157,7 @@ impl Sequencer {
         }
         self.set.publish(self.last.number);
         self.set.replace_leader(Arc::clone(&database));
+        self.set.settle(settled);
         // Caches may contain rows of a group that the new leader does not have.
         self.set.anything_changed();
         self.set.elections.fetch_add(1, Ordering::AcqRel);

@@ -363,6 +363,13 @@ impl MetadataStore {
         self.set.newest()
     }
 
+    /// Returns the number of the newest commit that no election can undo. It is lower than [`Self::newest_commit`] while a new
+    /// leader lacks a majority.
+    #[doc(hidden)]
+    pub fn settled_commit(&self) -> u64 {
+        self.set.settled()
+    }
+
     /// Returns a counter that increases after a commit to bucket rows has become visible.
     pub fn bucket_generation(&self) -> u64 {
         self.set.bucket_generation()

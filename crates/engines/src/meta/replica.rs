@@ -479,6 +479,7 @@ impl ReplicaWorker {
     /// Applies the leader's log until few commits are missing.
     fn catch_up(&mut self) -> Result<(), Error> {
         self.replica.set_activity(Activity::CatchesUp);
+        hit("before_catch_up", &self.replica)?;
         let database = self.database()?;
         self.last = database.last_commit()?;
         loop {

@@ -29,6 +29,8 @@ pub(super) struct ReplicaSet {
     pub(super) rows: RowCache,
     replicas: RwLock<Vec<Arc<Replica>>>,
     newest: AtomicU64,
+    /// Number of the newest commit that no election can undo.
+    settled: AtomicU64,
     bucket_generation: AtomicU64,
     identity_generation: AtomicU64,
     pub(super) invalidations: Invalidations,
@@ -55,6 +57,7 @@ impl ReplicaSet {
             rows: RowCache::new(row_cache_bytes),
             replicas: RwLock::default(),
             newest: AtomicU64::new(0),
+            settled: AtomicU64::new(0),
             bucket_generation: AtomicU64::new(0),
             identity_generation: AtomicU64::new(0),
             invalidations: Invalidations::default(),
@@ -138,6 +141,15 @@ impl ReplicaSet {
 
     pub(super) fn publish(&self, newest: u64) {
         self.newest.store(newest, Ordering::Release);
+    }
+
+    pub(super) fn settled(&self) -> u64 {
+        self.settled.load(Ordering::Acquire)
+    }
+
+    /// Records that no election can undo the commits up to this one.
+    pub(super) fn settle(&self, number: u64) {
+        self.settled.fetch_max(number, Ordering::AcqRel);
     }
 
     pub(super) fn bucket_generation(&self) -> u64 {

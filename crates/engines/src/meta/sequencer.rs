@@ -316,6 +316,7 @@ impl Sequencer {
         if group.touches_identities {
             self.set.identities_changed();
         }
+        self.set.settle(commit.number);
         self.set.publish(commit.number);
         Ok(())
     }

@@ -116,11 +116,7 @@ impl Election<'_> {
         if is_pending && self.elapsed < self.answer_max() {
             return ElectionState::Wait;
         }
-        let answered = self.candidates.iter().filter_map(|candidate| match candidate.answer {
-            VoterAnswer::Position(position) => Some((candidate, position)),
-            VoterAnswer::Pending { .. } | VoterAnswer::Unavailable => None,
-        });
-        let mut valid: Vec<(&Candidate<'_>, &ReplicaPosition)> = answered.collect();
+        let mut valid: Vec<(&Candidate<'_>, &ReplicaPosition)> = self.answered().collect();
         let all_new = !valid.is_empty() && valid.iter().all(|(_, position)| position.is_new());
         valid.retain(|(_, position)| all_new || !position.is_new());
         // If all present replicas are empty, an absent one may have the data that they lost.
@@ -134,6 +130,26 @@ impl Election<'_> {
         valid.sort_by_key(|(candidate, _)| candidate.is_damaged);
         let positions: Vec<&ReplicaPosition> = valid.iter().map(|(_, position)| *position).collect();
         elect(&positions).map_or(ElectionState::Wait, |best| ElectionState::Elect(valid[best].0.slot))
+    }
+
+    /// Returns the newest commit that every later leader will have, as far as the answers prove it: a majority has it, in the
+    /// highest epoch. A silent voter can be in a higher epoch only if one of that majority has promised it.
+    pub(super) fn settled_commit(&self) -> u64 {
+        let positions: Vec<&ReplicaPosition> = self.answered().map(|(_, position)| position).collect();
+        let epoch = positions.iter().map(|position| position.epoch).max().unwrap_or_default();
+        let is_proof = |position: &&&ReplicaPosition| {
+            position.epoch == epoch && (position.promise <= epoch || positions.len() == self.voters)
+        };
+        let mut numbers: Vec<u64> = positions.iter().filter(is_proof).map(|it| it.commit.number).collect();
+        numbers.sort_unstable();
+        numbers.into_iter().nth_back(majority(self.voters) - 1).unwrap_or_default()
+    }
+
+    fn answered(&self) -> impl Iterator<Item = (&Candidate<'_>, &ReplicaPosition)> {
+        self.candidates.iter().filter_map(|candidate| match candidate.answer {
+            VoterAnswer::Position(position) => Some((candidate, position)),
+            VoterAnswer::Pending { .. } | VoterAnswer::Unavailable => None,
+        })
     }
 
     /// Time that voters have for their answer. Readers may have seen commits of a replica that is ahead, so

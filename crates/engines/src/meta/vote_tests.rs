@@ -43,6 +43,21 @@ fn state(answers: &[VoterAnswer<'_>], elapsed: Duration, is_start: bool) -> Elec
 }
 
 #[test]
+fn a_commit_is_settled_if_a_majority_has_it_and_no_voter_can_be_in_a_higher_epoch() {
+    let settled = |positions: &[ReplicaPosition]| {
+        let candidate = |it| Candidate { slot: 0, answer: VoterAnswer::Position(it), is_damaged: false };
+        let candidates = positions.iter().map(candidate).collect();
+        Election { voters: 3, candidates, elapsed: Duration::ZERO, is_start: true }.settled_commit()
+    };
+    assert_eq!(settled(&[at(2, 9, 1), at(2, 7, 1), at(2, 8, 1)]), 8);
+    assert_eq!(settled(&[at(2, 9, 1), at(2, 7, 1)]), 7);
+    assert_eq!(settled(&[at(2, 9, 1), at(2, 9, 1), at(3, 9, 2)]), 0);
+    let promised = || ReplicaPosition { promise: 3, ..at(2, 9, 1) };
+    assert_eq!(settled(&[at(2, 9, 1), promised()]), 0);
+    assert_eq!(settled(&[at(2, 9, 1), promised(), promised()]), 9);
+}
+
+#[test]
 fn an_election_waits_for_pending_answers() {
     let position = at(1, 5, 1);
     let answers = [VoterAnswer::Position(&position), VoterAnswer::Position(&position), PENDING];

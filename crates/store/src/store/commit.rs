@@ -17,7 +17,6 @@
 use std::hash::DefaultHasher;
 use std::hash::Hash;
 use std::hash::Hasher as _;
-use std::pin::Pin;
 
 use tokio::sync::Mutex;
 use tokio::sync::MutexGuard;
@@ -200,10 +199,6 @@ pub(super) fn bucket_transaction(bucket: BucketId) -> Transaction {
     transaction
 }
 
-/// The leadership of the metadata under which rows are read. A new leader can undo commits that were visible but not durable.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ReadEpoch(u64);
-
 impl Store {
     /// Returns the retry loop for changes of `row`.
     pub(crate) fn commit_retry(&self, row: &impl Hash) -> CommitRetry<'_> {
@@ -254,47 +249,6 @@ impl Store {
         self.role().apply_role(&mut transaction).await?;
         let outcome = self.metadata.commit(transaction, StagedBlobs::default()).await?;
         Ok(matches!(outcome, TransactionOutcome::Committed(_)))
-    }
-
-    /// Returns the epoch of the reads that follow.
-    #[doc(hidden)]
-    pub fn read_epoch(&self) -> ReadEpoch {
-        ReadEpoch(self.metadata.local().map_or(0, |local| local.store().read_epoch()))
-    }
-
-    /// Checks that a change may succeed without a commit, because the rows that it has read in this epoch are durable. `bucket` is
-    /// set for rows of objects and uploads. The future is boxed, because it would enlarge that of every request.
-    ///
-    /// # Errors
-    /// An earlier commit may still take effect, or may be undone.
-    #[doc(hidden)]
-    pub fn confirm_unchanged(
-        &self,
-        epoch: ReadEpoch,
-        bucket: Option<BucketId>,
-    ) -> Pin<Box<impl Future<Output = Result<(), Error>>>> {
-        Box::pin(async move {
-            let Some(databases) = self.engines().databases() else {
-                self.metadata.commit(Transaction::barrier(), StagedBlobs::default()).await?;
-                return match self.read_epoch() == epoch {
-                    true => Ok(()),
-                    false => Err(Error::unavailable("the metadata has elected a leader during the request")),
-                };
-            };
-            // PostgreSQL shows no row before it is durable.
-            match bucket
-                .map_or_else(|| !self.metadata.has_stopped(), |bucket| databases.accepts_commits(bucket))
-            {
-                true => Ok(()),
-                false => Err(Error::unavailable("the database acknowledges no commits")),
-            }
-        })
-    }
-
-    /// Checks that a change may be refused for the rows that it has read in this epoch. Only RocksDB shows rows before they are durable.
-    #[doc(hidden)]
-    pub async fn confirm_refusal(&self, epoch: ReadEpoch) -> Result<(), Error> {
-        if self.is_shared() { Ok(()) } else { self.confirm_unchanged(epoch, None).await }
     }
 
     /// Writes one row, whatever it contained before.

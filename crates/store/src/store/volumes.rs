@@ -133,7 +133,7 @@ impl<'a> Volumes<'a> {
     pub async fn remove(self, volume: VolumeId, force: bool) -> Result<(), MembershipError> {
         self.check_now().await?;
         if !force {
-            self.check_removable(volume).await?;
+            self.store.confirmed(self.check_removable(volume)).await?;
         }
         self.service()?.run(move |membership| membership.remove(volume, force))?.answer().await?
     }

@@ -29,6 +29,7 @@ use crate::recovery::fence::Fence;
 use crate::recovery::refuse;
 use crate::store::Error;
 use crate::store::QueueCursor;
+use crate::store::ReadEpoch;
 use crate::store::STANDBY_QUEUE;
 use crate::store::Store;
 use crate::store::Throttle;
@@ -66,6 +67,8 @@ pub struct SiteSender {
 /// The connection to one standby in one state of this site, and what the primary knows of it.
 pub(super) struct SiteSession {
     pub(super) link: SiteLink,
+    /// An election can undo rows that were sent, together with their changes in the queue. So it ends the session.
+    epoch: ReadEpoch,
     /// `true` once the standby has accepted the fencing token of the link.
     is_token_accepted: Cell<bool>,
     /// `true` once the standby has accepted a token that this session has committed.
@@ -111,16 +114,16 @@ enum SendOutcome {
 impl SiteSender {
     /// Does the next piece of work. Returns the number of rows that were sent or compared, or `None` if there is nothing to do now.
     pub async fn step<P: Throttle>(&mut self, store: &Store, throttle: &P) -> Result<Option<u64>, Error> {
-        let state = store.role().current().await?.state;
+        let (epoch, state) = (store.read_epoch(), store.role().current().await?.state);
         let Some((state, url)) = state.as_ref().and_then(|state| Some((state, state.standby.as_ref()?)))
         else {
             self.session = None;
             let has_dropped = state.is_some() && drop_queue(store, Duration::ZERO).await?;
             return Ok(has_dropped.then_some(0));
         };
-        let session = match self.session.take() {
+        let session = match self.session.take().filter(|session| session.epoch == epoch) {
             Some(session) if session.link.state == **state => self.session.insert(session),
-            old => self.session.insert(SiteSession::new(SiteLink::new(store, url, state).await?, old)),
+            old => self.session.insert(SiteSession::new(SiteLink::new(store, url, state).await?, epoch, old)),
         };
         let result = session.step(store, throttle).await;
         if session.retire_if_superseded(store).await? {
@@ -137,7 +140,7 @@ impl SiteSender {
     /// Asks the standby once whether it has been promoted or has seen a later state, and acts on the answer.
     pub async fn introduce(store: &Store) -> Result<(), Error> {
         let Some(link) = SiteLink::to_standby(store).await? else { return Ok(()) };
-        let session = SiteSession::new(link, None);
+        let session = SiteSession::new(link, store.read_epoch(), None);
         let answer = timer::timeout(INTRODUCTION_MAX, session.send(store, SiteRequest::Probe)).await;
         if !session.retire_if_superseded(store).await? {
             answer.map_err(|_| Error::unavailable("the standby does not answer"))??;
@@ -153,10 +156,11 @@ impl SiteSender {
 
 impl SiteSession {
     /// Creates a session. One that only stops the writes of this site keeps the knowledge of the one before.
-    fn new(link: SiteLink, old: Option<Self>) -> Self {
+    fn new(link: SiteLink, epoch: ReadEpoch, old: Option<Self>) -> Self {
         let old = old.filter(|_| link.state.role == SiteRole::Retired);
         Self {
             link,
+            epoch,
             is_token_accepted: Cell::new(false),
             has_own_token: false,
             overtaken: None,
@@ -220,6 +224,7 @@ impl SiteSession {
                     .await?;
             }
             SiteRole::Retired if is_settled && changes.is_empty() && self.compared.is_some() => {
+                store.confirm_refusal(self.epoch).await?;
                 self.hand_over(store, self.link.state.term).await?;
             }
             _ => {}

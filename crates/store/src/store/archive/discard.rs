@@ -98,8 +98,7 @@ impl<'a> ArchiveQueue<'a> {
         now: Timestamp,
     ) -> Result<bool, Error> {
         let Some(ParsedKey::Discard(id)) = key.parse() else { return Ok(false) };
-        // As in the reclaimer: the row can be newer than the last acknowledged commit.
-        let is_settled = row.revision <= self.store.metadata.newest_commit();
+        let (epoch, is_settled) = (self.store.read_epoch(), row.revision <= self.store.settled_commit());
         if row.record.at > now || !is_settled || self.store.guards.active_reads.may_need(id, row.revision) {
             return Ok(false);
         }
@@ -110,7 +109,6 @@ impl<'a> ArchiveQueue<'a> {
         }
         let Some(_lock) = self.store.guards.blob_locks.try_lock(id) else { return Ok(false) };
         // An election may have undone the task since it was read, and given its number to another commit.
-        let epoch = self.store.read_epoch();
         let current = self.store.metadata.get::<ArchiveDeleteTask>(key).await?;
         if current.is_none_or(|current| current.revision != row.revision) {
             return Ok(false);

@@ -109,8 +109,7 @@ impl<'a> ArchiveQueue<'a> {
     async fn check_unused(self, blob: BlobId) -> Result<(), Error> {
         let row = self.store.metadata.get::<ReclaimTask>(&keys::reclaim(blob)).await?;
         let is_needed = |revision| {
-            revision > self.store.metadata.newest_commit()
-                || self.store.guards.active_reads.may_need(blob, revision)
+            revision > self.store.settled_commit() || self.store.guards.active_reads.may_need(blob, revision)
         };
         match row.is_some_and(|row| is_needed(row.revision)) {
             true => Err(busy(blob)),
@@ -130,7 +129,7 @@ impl<'a> ArchiveQueue<'a> {
         let old = read_tail(remote, (id, blob)).await?;
         let length = old.footer().length;
         // The restore of a bucket may be writing the same blob.
-        if self.store.maintenance().is_referenced(blob).await?
+        if self.store.confirmed(self.store.maintenance().is_referenced(blob)).await?
             || self.store.guards.uncommitted_blobs.contains(blob)
         {
             return Err(busy(blob));

@@ -93,7 +93,7 @@ impl<'a> BlobMaintenance<'a> {
         let blob = row.record.blob;
         // Reads can return commits that are not acknowledged yet. If such a commit is lost, the row that references the
         // blob exists again.
-        let is_settled = row.revision <= self.store.metadata.newest_commit();
+        let is_settled = row.revision <= self.store.settled_commit();
         if !is_settled || self.store.guards.active_reads.may_need(blob, row.revision) {
             return Ok(None);
         }

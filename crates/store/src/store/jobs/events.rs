@@ -244,9 +244,11 @@ impl<'a> JobState<'a> {
         after: Option<RowKey>,
         limit: usize,
     ) -> Result<Vec<(RowKey, Stored<R>)>, Error> {
+        // The standby gets the current rows, and a comparison after each election, so it need not wait for a majority.
+        let is_of_standby = prefix == keys::event_queue(keys::event_queue_of(STANDBY_QUEUE));
+        let settled = if is_of_standby { u64::MAX } else { self.store.settled_commit() };
         let mut events = self.store.metadata.scan_in::<R>(coverage, prefix, after, limit).await?;
-        // A replica can return commits that are not acknowledged yet and may be lost.
-        let newest = self.store.metadata.newest_commit();
+        let newest = self.store.metadata.newest_commit().min(settled);
         events.retain(|(_, event)| event.revision <= newest);
         Ok(events)
     }

@@ -225,8 +225,16 @@ impl<'a> JobState<'a> {
     #[doc(hidden)]
     pub async fn changed_version(self, event: &Event) -> Result<Option<Object>, Error> {
         let (Ok(key), Some(version)) = (ObjectKey::new(&event.key), event.version) else { return Ok(None) };
-        let Some(bucket) = self.store.buckets().get_by_name(&event.bucket).await? else { return Ok(None) };
-        self.store.objects().version(bucket.record.id, &key, version).await
+        let (epoch, settled) = (self.store.read_epoch(), self.store.settled_commit());
+        let object = match self.store.buckets().get_by_name(&event.bucket).await? {
+            Some(bucket) => self.store.objects().version(bucket.record.id, &key, version).await?,
+            None => None,
+        };
+        // A target can neither take back a lock, nor get a version whose change was given up.
+        if object.as_ref().is_none_or(|object| object.revision > settled) {
+            self.store.confirm_refusal(epoch).await?;
+        }
+        Ok(object)
     }
 
     /// Puts existing versions into the queue of a target, unless they wait there already. Returns how many were added.
@@ -313,11 +321,13 @@ impl<'a> JobState<'a> {
         logged: Option<&Event>,
     ) -> Result<bool, Error> {
         loop {
-            let mut transaction = Transaction::new();
+            let (epoch, mut transaction) = (self.store.read_epoch(), Transaction::new());
             change.rows.iter().for_each(|row| transaction.delete(row.clone()));
             logged.into_iter().for_each(|logged| transaction.add_event(logged));
             let exists = self.record_state(&mut transaction, &change, CopyState::Completed).await?;
-            if self.store.try_commit(transaction).await? {
+            // An election may have undone the deletion of the version.
+            let is_certain = || exists || change.object.is_none() || self.store.read_epoch() == epoch;
+            if self.store.try_commit(transaction).await? && is_certain() {
                 return Ok(exists);
             }
         }
