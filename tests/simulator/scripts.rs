@@ -8,6 +8,7 @@ use holdall_core::sys::timer::TestClock;
 use serde_json::Value;
 
 use crate::buckets::DOCUMENTS;
+use crate::clients::put;
 use crate::model::Access;
 use crate::model::BucketKind;
 use crate::model::BucketSettings;
@@ -20,6 +21,7 @@ use crate::step::UserChange;
 use crate::step::Write;
 use crate::time::Time;
 use crate::world::World;
+use crate::world::ensure;
 
 const PIECE: Piece = Piece { number: 1, length: 70_000 };
 
@@ -255,4 +257,87 @@ fn the_members_of_a_lost_pack_come_back_from_the_standby_or_a_backup() {
         let files = time.until(one_pack).unwrap();
         assert!(world.lose_files(&Vec::from_iter(&files)).unwrap());
     }
+}
+
+/// One of eight objects is too little garbage for a rewrite.
+#[test]
+fn an_erasure_rewrites_the_packs_of_both_sites() {
+    let Some(clock) = TestClock::take() else { return };
+    let (time, features) = (Time::new(clock), BTreeSet::from([Feature::Packs]));
+    let mut world = World::start(&time, &features).unwrap();
+    assert!(world.play(&Step::CreateBucket(0, settings(BucketKind::Plain))).unwrap());
+    let bucket = world.model.buckets[0].as_ref().unwrap().name.clone();
+    for number in 0..8 {
+        assert_eq!(put(&world.sites[0].client(), &format!("/{bucket}/{number}"), PIECE, &[]).status, 200);
+    }
+    assert!(world.play(&Step::AddStandby).unwrap());
+    world.await_standby().unwrap();
+    world.start_packing().unwrap();
+    let only_pack = |site: usize| {
+        let name = |file: &std::path::PathBuf| file.file_name().unwrap().to_str().unwrap()[..32].to_owned();
+        let blobs = BTreeSet::from_iter(world.sites[site].part_files().iter().map(name));
+        ensure(blobs.len() == 1, || format!("site {site} has {blobs:?}")).map(|()| blobs)
+    };
+    let packs = [0, 1].map(|site| time.until(|| only_pack(site)).unwrap());
+    assert_eq!(world.sites[0].client().delete(&format!("/{bucket}/3")).status, 204);
+    world
+        .command(0, "DELETE", &format!("buckets/{bucket}/trash/entries?prefix=3&exact=true"), &Value::Null)
+        .unwrap();
+    for (site, pack) in packs.iter().enumerate() {
+        time.until(|| ensure(only_pack(site)? != *pack, || format!("site {site} keeps its pack"))).unwrap();
+        assert_eq!(world.sites[site].client().get(&format!("/{bucket}/4")).body, PIECE.bytes());
+    }
+}
+
+/// Without a majority, the primary still sends its rows. The election that undoes a deletion also undoes its change in the queue.
+#[test]
+#[cfg(feature = "failpoints")]
+fn the_standby_gets_an_object_back_whose_deletion_an_election_has_undone() {
+    use holdall_core::sys::failpoint;
+
+    use crate::world::require;
+
+    let Some(clock) = TestClock::take() else { return };
+    let (time, features) = (Time::new(clock), BTreeSet::from([Feature::DiskFaults]));
+    let mut world = World::start(&time, &features).unwrap();
+    let put = Step::Write(0, Sender::Root, Write::Put("a", PIECE));
+    for step in [Step::CreateBucket(0, settings(BucketKind::Plain)), put, Step::AddStandby, Step::Settle] {
+        assert!(world.play(&step).unwrap(), "{step:?} has no effect");
+    }
+    let (primary, path) = (&world.sites[0], format!("/{}/a", world.model.buckets[0].as_ref().unwrap().name));
+    let has_status = |site: usize, status| {
+        time.until(|| {
+            ensure(world.sites[site].client().get(&path).status == status, || {
+                format!("no {status} on {site}")
+            })
+        })
+    };
+    let volumes = primary.ask("volumes").unwrap();
+    let (leader, followers): (Vec<_>, Vec<_>) = volumes["volumes"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .partition(|volume| volume["metadata"]["role"] == "leader");
+    let set_faults = |action| {
+        for (follower, step) in
+            followers.iter().flat_map(|it| [(it, "before_write"), (it, "before_catch_up")])
+        {
+            failpoint::set(&format!("meta::replica::{step}::{}", follower["id"].as_str().unwrap()), action);
+        }
+    };
+    let delete_in_one_replica = || {
+        set_faults(Some(failpoint::Action::Error));
+        assert_eq!(primary.client().delete(&path).status, 503);
+        // If a commit of a job has failed first, the deletion was refused.
+        has_status(0, 404).inspect_err(|_| set_faults(None))
+    };
+    let is_healthy = || require(primary.ask("status")?, |status| status["healthy"] == true);
+    time.until(|| is_healthy().and_then(|_| delete_in_one_replica())).unwrap();
+    has_status(1, 404).unwrap();
+    let replica = std::path::Path::new(leader[0]["path"].as_str().unwrap()).join("meta");
+    std::fs::rename(&replica, replica.with_file_name("lost")).unwrap();
+    has_status(0, 200).unwrap();
+    set_faults(None);
+    has_status(1, 200).unwrap();
+    time.until(is_healthy).unwrap();
 }

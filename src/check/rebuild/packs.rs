@@ -93,7 +93,8 @@ fn commit_places(
 ) -> Result<(), Error> {
     let (mut transaction, now) = (Transaction::new(), SystemClock.now());
     let state = if pack.location.is_some() { PackState::Merged } else { PackState::Batch };
-    let mut row = Pack { state, bytes, live_bytes: 0, live_members: 0, garbage_since: None };
+    let mut row =
+        Pack { state, bytes, live_bytes: 0, live_members: 0, garbage_since: None, has_erased: false };
     for (blob, place) in places {
         if !has_row(batch.meta, &keys::blobrefs(*blob))? {
             continue;

@@ -17,6 +17,7 @@ use crate::base::BlobId;
 use crate::store::Error;
 use crate::store::PackEffort;
 use crate::store::PackPass;
+use crate::store::PackReport;
 use crate::store::Store;
 use crate::sys::timer;
 
@@ -40,8 +41,12 @@ pub struct PackJob {
     pass: Option<PackPass>,
     /// The newest commit at the start of the last pass, and the time from which the next one is due without a newer commit.
     last: Option<(u64, Instant)>,
-    /// The newest commit at an operator's request, until a pass has begun after the reclaim of all deletions up to it.
+    /// The newest commit at an operator's request, until a pass has removed all that was deleted up to it. It survives a restart.
     request: Option<u64>,
+    /// `true` if the running pass has begun after the reclaim of those deletions.
+    completes_request: bool,
+    /// Time from which such a pass is repeated, if it has left work.
+    request_due: Instant,
     /// Time that the last pass has spent on reading rows.
     search: Duration,
     /// Time since which enough content for a small pack has been waiting.
@@ -60,6 +65,8 @@ impl PackJob {
             pass: None,
             last: None,
             request: None,
+            completes_request: false,
+            request_due: timer::now(),
             search: Duration::ZERO,
             waiting_since: None,
             postponed,
@@ -72,8 +79,9 @@ impl PackJob {
         if is_requested {
             self.show_running(control);
         }
-        let Some(mut pass) = self.pass.take().filter(|_| !is_requested).or_else(|| self.begin(is_requested))
-        else {
+        let Some(mut pass) = self.pass.take().or_else(|| self.begin(is_requested)) else {
+            // A requested pass is missing only if there are no packs.
+            self.request.take_if(|_| is_requested);
             self.is_begun = false;
             return Ok(Step::Idle);
         };
@@ -87,6 +95,7 @@ impl PackJob {
             let continues = pass.step(self.store.maintenance(), &CountingThrottle(control)).await?;
             self.search += if is_writing { Duration::ZERO } else { timer::since(begun) };
             if !continues {
+                self.end_request(&pass.report, control);
                 return self.end(pass, last);
             }
             // A pass without work is one step, so that the job stays idle.
@@ -102,13 +111,25 @@ impl PackJob {
     async fn is_requested(&mut self, control: &JobControl) -> Result<bool, Error> {
         let is_new = control.take_request();
         if is_new {
-            self.request = Some(self.store.newest_commit());
+            (self.request, self.request_due, self.pass) =
+                (Some(self.store.newest_commit()), timer::now(), None);
         }
-        let Some(commit) = self.request.filter(|_| is_new || self.pass.is_none()) else { return Ok(false) };
-        if !self.store.maintenance().has_deleted_members_until(commit).await? {
-            self.request = None;
+        let Some(commit) = self.request.filter(|_| self.pass.is_none()) else { return Ok(false) };
+        self.completes_request = timer::now() >= self.request_due
+            && !self.store.maintenance().has_deleted_members_until(commit).await?;
+        Ok(is_new || self.completes_request)
+    }
+
+    /// Ends the request if a pass has completed it. Otherwise the status shows its error until the pass is repeated.
+    fn end_request(&mut self, report: &PackReport, control: &JobControl) {
+        if !std::mem::take(&mut self.completes_request) {
+            return;
         }
-        Ok(is_new || self.request.is_none())
+        // Full volumes, which the status reports, would fail each repetition.
+        let error = report.error.as_ref().filter(|error| !matches!(error, Error::NoSpace));
+        control.set_obstacle(error.map(ToString::to_string));
+        self.request.take_if(|_| error.is_none() && !report.has_skipped);
+        self.request_due = timer::now() + PAUSE_MAX;
     }
 
     fn show_running(&mut self, control: &JobControl) {
@@ -166,6 +187,18 @@ impl Job for PackJob {
 
     fn yields(&self) -> u32 {
         2
+    }
+
+    fn cursor(&self) -> Vec<u8> {
+        self.request.into_iter().flat_map(u64::to_be_bytes).collect()
+    }
+
+    fn has_news_since(&self, saved: &[u8]) -> bool {
+        self.cursor() != saved
+    }
+
+    fn resume(&mut self, cursor: &[u8]) {
+        self.request = cursor.try_into().ok().map(u64::from_be_bytes);
     }
 
     fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {

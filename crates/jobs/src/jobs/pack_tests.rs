@@ -32,6 +32,8 @@ use crate::store::fixture::name;
 use crate::store::fixture::text;
 use crate::sys::clock::SystemClock;
 
+#[path = "pack_erasure_tests.rs"]
+mod erasure;
 #[path = "pack_full_disk_tests.rs"]
 mod full_disk;
 
@@ -468,7 +470,7 @@ async fn an_adopted_pack_keeps_the_objects_that_the_metadata_does_not_know() {
     let (store, shards) = with_outdated_metadata(false).await;
     store.delete(1..COUNT / 2).await;
     assert_eq!(store.fixture.sweep_all().await, 0);
-    store.pack_due().await;
+    store.pack_all().await;
     assert!(shards.iter().all(|shard| shard.exists()) && store.unreadable(COUNT / 2..COUNT).await.is_empty());
     store.delete(COUNT / 2..COUNT + 2).await;
     store.pack_due().await;

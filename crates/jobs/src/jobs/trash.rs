@@ -9,6 +9,7 @@ use super::worker::Sharing;
 use super::worker::Step;
 use super::worker::StepFuture;
 use crate::base::BucketId;
+use crate::meta::RowKey;
 use crate::meta::records::TrashSize;
 use crate::store::Error;
 use crate::store::Store;
@@ -25,6 +26,8 @@ pub struct TrashJob {
     store: Arc<Store>,
     /// Last bucket of this pass that is done.
     after: Option<BucketId>,
+    /// Last row of an erased blob that was checked. Each pass checks one page.
+    erased_after: Option<RowKey>,
     total: TrashSize,
     idle_visits: Duration,
     pause: Duration,
@@ -32,7 +35,14 @@ pub struct TrashJob {
 
 impl TrashJob {
     pub fn new(store: Arc<Store>) -> Self {
-        Self { store, after: None, total: TrashSize::default(), idle_visits: Duration::ZERO, pause: PAUSE }
+        Self {
+            store,
+            after: None,
+            erased_after: None,
+            total: TrashSize::default(),
+            idle_visits: Duration::ZERO,
+            pause: PAUSE,
+        }
     }
 
     async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
@@ -56,6 +66,7 @@ impl TrashJob {
         while after.is_some() {
             after = trash.expire_buckets(after).await?;
         }
+        self.erased_after = trash.expire_erasures(self.erased_after.take()).await?;
         trash.set_total(self.total).await?;
         self.pause = PAUSE.max(self.idle_visits * REST_FACTOR);
         self.reset();

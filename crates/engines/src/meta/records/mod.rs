@@ -194,6 +194,7 @@ pub use system::Quota;
 pub use system::QuotaCharge;
 pub use system::Usage;
 pub use trash::BucketTrash;
+pub use trash::ErasedAt;
 pub use trash::RestoreCounts;
 pub use trash::RestoreSource;
 pub use trash::RestoreTask;

@@ -35,6 +35,8 @@ pub struct Pack {
     pub live_members: u32,
     /// Time since which it may contain deleted content.
     pub garbage_since: Option<Timestamp>,
+    /// `true` if an operator has erased some of that content, so that it must not stay.
+    pub has_erased: bool,
 }
 
 impl Record for Pack {}

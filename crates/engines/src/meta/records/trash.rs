@@ -62,6 +62,12 @@ pub struct TrashSince(pub Timestamp);
 
 impl Record for TrashSince {}
 
+/// Time at which an operator has erased an entry that referenced a blob.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ErasedAt(pub Timestamp);
+
+impl Record for ErasedAt {}
+
 /// Number and size of entries of the trash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct TrashSize {

@@ -71,6 +71,9 @@ impl Trash<'_> {
         let mut all = self.earlier_copies(keys, &entries, until).await?;
         all.reverse();
         all.extend(entries);
+        if keys != KeySelection::ALL {
+            self.record_erasures(&all).await?;
+        }
         Ok((self.delete_entries(&all, horizon).await?, next))
     }
 

@@ -2,7 +2,7 @@
 //!
 //! The trash of a bucket is an undo log. `entries` writes it in the commits of the changes, `buckets` keeps the rows of
 //! deleted buckets and replaced settings, `expiry` deletes old entries, and `emptying` those that an operator selects.
-//! `same_content` finds what an erasure has left under other keys. `recovery::restore` reads the log.
+//! `same_content` finds what an erasure has left under other keys, and `erasures` has it removed from packs. `recovery::restore` reads the log.
 //!
 //! In a home or team folder, the log is also the history of the files: `pages` reads it, `key_history` finds them in it, `history` shows them to
 //! people, `saves` keeps a file whole through a save, and `budgets` and `thinning` bound the size. `versioned` adds the versions of a bucket that has them.
@@ -20,6 +20,7 @@ pub mod buckets;
 pub(in crate::store) mod budgets;
 mod emptying;
 pub mod entries;
+mod erasures;
 pub(crate) mod expiry;
 mod history;
 pub mod key_history;

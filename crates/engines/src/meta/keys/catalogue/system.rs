@@ -67,6 +67,7 @@ system_rows! {
     // The trash and the file layer.
     TrashHorizon        "trash/horizon/"           TrashSince        Bucket       Nothing Copied  Copied  Merged  Stays  No    ["version:trash"];
     TrashedBucket       "trash/bucket/"            TrashedBucket     Deployment   Nothing Copied  Copied  Merged  Stays  No    ["version:trash"];
+    ErasedBlob          "trash/erased/"            ErasedAt          Deployment   Nothing Local   Local   Merged  Stays  No    [];
     TrashDefault        "trash/default"            TrashSince        Deployment   Nothing Copied  Copied  Local   Stays  No    [];
     TrashTotal          "trash/total"              TrashSize         Deployment   Nothing Copied  Copied  Rebuilt Stays  No    [];
     FileTask            "file-task/"               FileTask          Deployment   Nothing Local   Local   Local   Stays  No    [];

@@ -56,10 +56,12 @@ fn packs() {
         (PackState::Damaged, "02"),
         (PackState::Adopted, "03"),
     ] {
-        let pack = Pack { state, bytes: 300, live_bytes: 4, live_members: 5, garbage_since };
-        assert_row(&pack, 1, &format!("{number} ac 02 04 05 01 09"));
+        let pack =
+            Pack { state, bytes: 300, live_bytes: 4, live_members: 5, garbage_since, has_erased: true };
+        assert_row(&pack, 1, &format!("{number} ac 02 04 05 01 09 01"));
     }
     assert_row(&MemberLength(300), 1, "ac 02");
+    assert_row(&ErasedAt(Timestamp::from_millis(9)), 1, "09");
 }
 
 #[test]

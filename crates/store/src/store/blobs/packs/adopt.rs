@@ -5,6 +5,7 @@
 //! deletes a copy of a referenced blob only after the blob has been read and verified where the metadata expects it.
 
 use super::members::MemberMove;
+use super::members::WrittenPack;
 use crate::base::BlobId;
 use crate::base::VolumeId;
 use crate::local::PackReader;
@@ -123,7 +124,7 @@ impl BlobMaintenance<'_> {
         for member in moves {
             locks.push(self.store.guards.blob_locks.lock(member.blob).await?);
         }
-        if self.commit_members((pack, bytes), None, moves).await? {
+        if self.commit_members(&WrittenPack { id: pack, bytes, has_erased: false }, None, moves).await? {
             tracing::warn!(%pack, blobs = moves.len(), "lost blobs were found in a pack that the metadata did not know");
             let mut old = Vec::from_iter(moves.iter().filter_map(|member| member.from));
             old.sort_unstable();

@@ -170,6 +170,7 @@ impl BlobStore<'_> {
             live_bytes: bytes,
             live_members,
             garbage_since: Some(now),
+            has_erased: false,
         };
         let batch = Arc::new(WrittenBatch { guard: Mutex::new(guard), row, _lock });
         for (reply, place) in places {

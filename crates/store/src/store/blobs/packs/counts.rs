@@ -19,8 +19,12 @@ const GARBAGE_ROWS: usize = 2048;
 
 impl BlobMaintenance<'_> {
     /// Subtracts the next deleted members from the counts of their packs. Deletions do not change these rows themselves, because
-    /// they would conflict. Returns the last row, or `None` at the end.
-    pub(super) async fn count_garbage(self, after: Option<RowKey>) -> Result<Option<RowKey>, Error> {
+    /// they would conflict. Returns the last row, or `None` at the end. Sets `skips` if a pack is locked.
+    pub(super) async fn count_garbage(
+        self,
+        after: Option<RowKey>,
+        skips: &mut bool,
+    ) -> Result<Option<RowKey>, Error> {
         let (volumes, prefix) = (&self.store.local_volumes, SystemRow::PackGarbage.row());
         let rows = self.store.metadata.scan::<MemberLength>(prefix, after, GARBAGE_ROWS).await?;
         let pack_of =
@@ -28,7 +32,10 @@ impl BlobMaintenance<'_> {
         let (mut transaction, mut locks) = (Transaction::new(), Vec::new());
         for garbage in rows.chunk_by(|one, other| pack_of(one) == pack_of(other)) {
             let Some(id) = pack_of(&garbage[0]) else { continue };
-            let Some(lock) = self.store.guards.blob_locks.try_lock(id) else { continue };
+            let Some(lock) = self.store.guards.blob_locks.try_lock(id) else {
+                *skips = true;
+                continue;
+            };
             locks.push(lock);
             garbage.iter().for_each(|(key, _)| transaction.delete(key.clone()));
             let Some(Stored { record: mut pack, revision }) = volumes.pack(id).await? else { continue };
@@ -36,11 +43,13 @@ impl BlobMaintenance<'_> {
                 pack.live_bytes.saturating_sub(garbage.iter().map(|(_, row)| row.record.0).sum());
             pack.live_members = pack.live_members.saturating_sub(garbage.len() as u32);
             pack.garbage_since.get_or_insert_with(|| self.store.clock.now());
+            let blobs = garbage.iter().filter_map(|(key, _)| Some(packs::pack_and_blob(key)?.1));
+            pack.has_erased |= self.store.trash().has_erased(blobs).await?;
             transaction.expect_unchanged(packs::pack(id), Some(revision));
             volumes.put_pack(&mut transaction, id, &pack);
         }
         if !locks.is_empty() {
-            self.store.try_commit(transaction).await?;
+            *skips |= !self.store.try_commit(transaction).await?;
         }
         Ok(rows.get(GARBAGE_ROWS - 1).map(|(key, _)| key.clone()))
     }

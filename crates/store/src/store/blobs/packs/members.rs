@@ -32,6 +32,15 @@ pub(super) struct MemberMove {
     pub(super) queued: Option<u64>,
 }
 
+/// A durable pack that has no row yet.
+pub(super) struct WrittenPack {
+    pub(super) id: BlobId,
+    /// Length of its members.
+    pub(super) bytes: u64,
+    /// `true` if one of them was erased while it was written.
+    pub(super) has_erased: bool,
+}
+
 impl MemberMove {
     pub(super) const fn of(source: PackSource, blob: BlobId, place: PackedBlob) -> Self {
         match source {
@@ -42,12 +51,12 @@ impl MemberMove {
 }
 
 impl BlobMaintenance<'_> {
-    /// Gives a durable pack with `bytes` of members its row, and moves those blobs to it that are still where they were read. The
+    /// Gives a pack its row, and moves those blobs to it that are still where they were read. The
     /// others are garbage in it. Returns `false` if nothing was committed; `guard` then deletes the pack. An orphan has no
     /// guard. The caller must have locked the blobs.
     pub(super) async fn commit_members(
         self,
-        (pack, bytes): (BlobId, u64),
+        &WrittenPack { id: pack, bytes, has_erased }: &WrittenPack,
         guard: Option<BlobGuard>,
         moves: &[MemberMove],
     ) -> Result<bool, Error> {
@@ -55,8 +64,14 @@ impl BlobMaintenance<'_> {
         let keys = |key: fn(BlobId) -> keys::RowKey| moves.iter().map(|it| key(it.blob)).collect::<Vec<_>>();
         let places = self.store.metadata.get_all::<PackedBlob>(keys(packs::packed)).await?;
         let queue = self.store.metadata.get_all::<MemberLength>(keys(packs::queued)).await?;
-        let mut row =
-            Pack { state: PackState::Merged, bytes, live_bytes: 0, live_members: 0, garbage_since: None };
+        let mut row = Pack {
+            state: PackState::Merged,
+            bytes,
+            live_bytes: 0,
+            live_members: 0,
+            garbage_since: None,
+            has_erased,
+        };
         let mut transaction = Transaction::new();
         for ((member, old), queued) in moves.iter().zip(places).zip(queue) {
             let is_unchanged = old.as_ref().map(|old| old.record.pack) == member.from

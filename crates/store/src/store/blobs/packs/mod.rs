@@ -14,7 +14,7 @@ pub(in crate::store) mod batch;
 mod counts;
 mod members;
 pub(in crate::store) mod pass;
-mod plan;
+pub(in crate::store) mod plan;
 mod rewrite;
 
 use crate::base::BlobId;

@@ -33,8 +33,10 @@ pub struct PackReport {
     pub written: u64,
     /// `true` if a pass with [`PackEffort::Waiting`] would do more.
     pub has_waiting: bool,
-    /// `true` if deleted members are not counted yet, for example because their pack was locked.
+    /// `true` if deleted members are not counted yet.
     pub has_uncounted: bool,
+    /// `true` if garbage from before the pass was not counted, because its pack was locked or has changed.
+    pub has_skipped: bool,
     /// Sources with content that could not be read.
     pub unreadable: Vec<BlobId>,
     /// The last reason why a pack could not be written.
@@ -71,6 +73,7 @@ impl BlobMaintenance<'_> {
             policy: PackPolicy {
                 effort,
                 now: self.store.clock.now(),
+                doubts_clock: true,
                 merges: volumes.packs_small_blobs(),
                 is_nearly_full: members.pools().iter().any(|pool| !pool.has_room_to_grow()),
                 bytes_max: pack_bytes_max(sizes),
@@ -123,7 +126,7 @@ impl PackPass {
         }
         self.phase = match &self.phase {
             PackPhase::Garbage(after) => blobs
-                .count_garbage(after.clone())
+                .count_garbage(after.clone(), &mut self.report.has_skipped)
                 .await?
                 .map_or(PackPhase::Packs(None), |last| PackPhase::Garbage(Some(last))),
             PackPhase::Packs(after) => self.read_packs(blobs, after.clone()).await?,
@@ -146,6 +149,7 @@ impl PackPass {
     ) -> Result<PackPhase, Error> {
         let mut rows = blobs.store.metadata.scan::<Pack>(SystemRow::Pack.row(), after, PAGE).await?;
         let mut empty = Vec::new();
+        self.policy.doubts_clock = blobs.store.holds().doubts_clock().await?;
         for (id, pack) in
             rows.iter().filter_map(|(key, row)| Some((keys::blob_of_system_row(key)?, &row.record)))
         {

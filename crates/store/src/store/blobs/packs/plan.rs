@@ -24,7 +24,7 @@ const GARBAGE_DIVISOR: u64 = 4;
 const GARBAGE_DIVISOR_WHEN_FULL: u64 = 20;
 
 /// Time after which any garbage is removed, so that deleted content does not stay on the disks.
-const GARBAGE_AGE_MAX: Duration = Duration::from_secs(7 * 86_400);
+pub(in crate::store) const GARBAGE_AGE_MAX: Duration = Duration::from_secs(7 * 86_400);
 
 /// Time for which an adopted pack keeps its garbage, as an orphan would. An operator can return to newer metadata meanwhile.
 const ADOPTED_AGE_MIN: Duration = Duration::from_secs(86_400);
@@ -67,6 +67,8 @@ impl PackBacklog {
 pub(super) struct PackPolicy {
     pub(super) effort: PackEffort,
     pub(super) now: Timestamp,
+    /// `true` after a jump of the clock, when the age of a pack is unknown.
+    pub(super) doubts_clock: bool,
     /// `false` without a parity. Then only garbage is removed.
     pub(super) merges: bool,
     pub(super) is_nearly_full: bool,
@@ -131,9 +133,7 @@ impl PackPolicy {
     /// Returns whether a pack must be neither rewritten nor deleted, because its garbage may be objects that the metadata lacks.
     pub(super) fn protects(&self, pack: &Pack) -> bool {
         let is_recent = |since| self.now.distance(since) < ADOPTED_AGE_MIN;
-        pack.state == PackState::Adopted
-            && pack.garbage_since.is_some_and(is_recent)
-            && self.effort < PackEffort::Everything
+        pack.state == PackState::Adopted && (self.doubts_clock || pack.garbage_since.is_some_and(is_recent))
     }
 
     /// Returns a pack as a candidate, or `None` if it stays as it is.
@@ -142,8 +142,8 @@ impl PackPolicy {
             return None;
         }
         let divisor = if self.is_nearly_full { GARBAGE_DIVISOR_WHEN_FULL } else { GARBAGE_DIVISOR };
-        let is_overdue =
-            |since| self.effort == PackEffort::Everything || self.now.distance(since) >= GARBAGE_AGE_MAX;
+        let is_urgent = pack.has_erased || self.effort == PackEffort::Everything;
+        let is_overdue = |since| is_urgent || self.now.distance(since) >= GARBAGE_AGE_MAX;
         let is_damaged = pack.state == PackState::Damaged;
         let is_due = is_damaged
             || pack.garbage_bytes() * divisor >= pack.bytes

@@ -7,6 +7,7 @@ const DAY: u64 = 86_400;
 const POLICY: PackPolicy = PackPolicy {
     effort: PackEffort::Full,
     now: Timestamp::from_secs(100 * DAY),
+    doubts_clock: false,
     merges: true,
     is_nearly_full: false,
     bytes_max: PACK_BYTES_MAX,
@@ -21,6 +22,7 @@ fn pack(percent: u64, day: u64) -> Pack {
         live_bytes: bytes - bytes * percent / 100,
         live_members: 9,
         garbage_since,
+        has_erased: false,
     }
 }
 
@@ -31,6 +33,8 @@ fn garbage_is_removed_by_its_share_or_by_its_age() {
     for policy in [POLICY, PackPolicy { merges: false, ..POLICY }] {
         assert!(is_due(policy, pack(25, 100)) && !is_due(policy, pack(24, 94)));
         assert!(is_due(policy, pack(1, 93)), "after a week");
+        assert!(is_due(policy, Pack { has_erased: true, ..pack(1, 100) }));
+        assert!(!is_due(policy, Pack { has_erased: true, ..pack(0, 0) }), "another object has the content");
         assert!(is_due(policy, pack(1, 200)), "the clock was wrong");
         assert!(is_due(policy, Pack { state: PackState::Damaged, ..pack(0, 0) }));
     }
@@ -66,7 +70,9 @@ fn little_content_waits_and_a_single_file_is_left_alone() {
 fn an_adopted_pack_keeps_its_garbage_for_a_day() {
     let adopted = |day| Pack { state: PackState::Adopted, ..pack(95, day) };
     assert!(POLICY.of_pack(ID, &adopted(100)).is_none() && POLICY.of_pack(ID, &adopted(99)).is_some());
-    assert!(PackPolicy { effort: PackEffort::Everything, ..POLICY }.of_pack(ID, &adopted(100)).is_some());
+    assert!(PackPolicy { effort: PackEffort::Everything, ..POLICY }.of_pack(ID, &adopted(100)).is_none());
+    assert!(POLICY.of_pack(ID, &Pack { has_erased: true, ..adopted(100) }).is_none());
+    assert!(PackPolicy { doubts_clock: true, ..POLICY }.of_pack(ID, &adopted(9)).is_none());
 }
 
 #[test]

@@ -11,6 +11,7 @@ use futures_util::StreamExt as _;
 use futures_util::stream;
 
 use super::members::MemberMove;
+use super::members::WrittenPack;
 use super::plan::PackPlan;
 use super::plan::PackSource;
 use crate::base::BlobId;
@@ -76,8 +77,11 @@ impl BlobMaintenance<'_> {
             failpoint!("store::pack::before_commit");
             // A blob that another job has locked stays where it is.
             let try_lock = |it: MemberMove| Some((self.store.guards.blob_locks.try_lock(it.blob)?, it));
+            let blobs = Vec::from_iter(moves.iter().map(|it| it.blob));
             let (_locks, moves): (Vec<_>, Vec<_>) = moves.into_iter().filter_map(try_lock).unzip();
-            is_written = self.commit_members((pack, content.member_bytes()), Some(guard), &moves).await?;
+            let has_erased = self.store.trash().has_erased(blobs).await?;
+            let written = WrittenPack { id: pack, bytes: content.member_bytes(), has_erased };
+            is_written = self.commit_members(&written, Some(guard), &moves).await?;
         }
         let old = plan.sources.iter().filter(|source| matches!(source, PackSource::Pack(_)));
         self.recount_packs(&old.map(|source| source.id()).collect::<Vec<_>>()).await?;
