@@ -27,7 +27,6 @@ use crate::sys::timer::TestClock;
 struct ThreeVoters {
     fixture: Fixture,
     bucket: Arc<Bucket>,
-    _alone: TestClock,
 }
 
 async fn until(mut holds: impl AsyncFnMut() -> bool) {
@@ -40,9 +39,9 @@ async fn until(mut holds: impl AsyncFnMut() -> bool) {
 }
 
 impl ThreeVoters {
-    /// Returns a store with the object `key`. Returns `None` if the test has run in a process of its own, as its failpoints need.
-    async fn new() -> Option<Self> {
-        let (_alone, fixture) = (TestClock::take()?, Fixture::new(3, 3));
+    /// Returns a store with the object `key`. The clock proves that the test has a process of its own, as its failpoints need.
+    async fn new(_alone: &TestClock) -> Self {
+        let fixture = Fixture::new(3, 3);
         until(async || {
             let _ = fixture.store.volumes().adjust_metadata_replicas().await;
             fixture.meta.replicas().iter().filter(|replica| replica.voter).count() == 3
@@ -50,7 +49,7 @@ impl ThreeVoters {
         .await;
         let bucket = fixture.bucket("bucket").await;
         fixture.put(&bucket, "key", &body(1, LARGE)).await;
-        Some(Self { fixture, bucket, _alone })
+        Self { fixture, bucket }
     }
 
     fn set_faults(followers: &[ReplicaStatus], action: Option<Action>) {
@@ -88,7 +87,8 @@ impl ThreeVoters {
 
 #[tokio::test]
 async fn without_a_majority_only_acknowledged_deletions_are_reclaimed() {
-    let Some(store) = ThreeVoters::new().await else { return };
+    let Some(clock) = TestClock::take() else { return };
+    let store = ThreeVoters::new(&clock).await;
     let (fixture, maintenance) = (&store.fixture, store.fixture.store.maintenance());
     let files = fixture.files();
     fixture.put(&store.bucket, "deleted", &body(2, LARGE)).await;
@@ -103,7 +103,8 @@ async fn without_a_majority_only_acknowledged_deletions_are_reclaimed() {
 
 #[tokio::test]
 async fn no_event_is_sent_for_an_undone_deletion() {
-    let Some(mut store) = ThreeVoters::new().await else { return };
+    let Some(clock) = TestClock::take() else { return };
+    let mut store = ThreeVoters::new(&clock).await;
     let rule = "<NotificationConfiguration><QueueConfiguration><Queue>arn:aws:sqs:us-east-1:000000000000:q</Queue>\
                 <Event>s3:ObjectCreated:*</Event><Event>s3:LifecycleExpiration:*</Event></QueueConfiguration></NotificationConfiguration>";
     let rule = BucketNotifications(notification::read(rule.as_bytes()).unwrap());
@@ -119,7 +120,8 @@ async fn no_event_is_sent_for_an_undone_deletion() {
 
 #[tokio::test]
 async fn replication_does_not_give_up_a_version_whose_deletion_is_undone() {
-    let Some(store) = ThreeVoters::new().await else { return };
+    let Some(clock) = TestClock::take() else { return };
+    let store = ThreeVoters::new(&clock).await;
     let version = Some(store.fixture.object(&store.bucket, "key").await.unwrap().record.head.version);
     let (bucket, key) = ("bucket".to_owned(), "key".to_owned());
     let change =
@@ -131,7 +133,8 @@ async fn replication_does_not_give_up_a_version_whose_deletion_is_undone() {
 
 #[tokio::test]
 async fn the_sweep_deletes_nothing_without_a_majority() {
-    let Some(store) = ThreeVoters::new().await else { return };
+    let Some(clock) = TestClock::take() else { return };
+    let store = ThreeVoters::new(&clock).await;
     let (fixture, volume) = (&store.fixture, &store.fixture.volumes[0]);
     let orphan = volume.path(BlobId::from_bytes([7; 16]));
     std::fs::create_dir_all(orphan.parent().unwrap()).unwrap();
