@@ -65,3 +65,17 @@ async fn a_request_outlasts_a_locked_pack_and_a_restart() {
     store.fixture.reclaim_all().await;
     assert!(!store.has_content_of(3) && restarted.cursor().is_empty());
 }
+
+#[tokio::test]
+async fn a_volume_that_refuses_files_does_not_keep_garbage_in_its_pack() {
+    let store = PackedStore::filled().await;
+    store.delete(3..4).await;
+    let shard = store.fixture.files_of(5).remove(0);
+    let directories =
+        std::fs::read_dir(shard.ancestors().nth(2).unwrap()).unwrap().map(|it| it.unwrap().path());
+    for directory in Vec::from_iter(directories.filter(|directory| !shard.starts_with(directory))) {
+        std::fs::remove_dir(&directory).and_then(|()| std::fs::write(&directory, "")).unwrap();
+    }
+    store.pack_all().await;
+    assert!(!store.has_content_of(3) && store.unreadable(4..COUNT).await.is_empty());
+}

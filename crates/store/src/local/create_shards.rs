@@ -20,17 +20,18 @@ use crate::sys::timer::timeout_at;
 use crate::volume::DiskOperation;
 use crate::volume::PartName;
 
-/// Creates all shards of a blob, each on another of the `usable` volumes. Returns `None` if there are too few volumes for `data_min`
-/// data shards.
+/// Creates all shards of a blob, each on another of the `usable` volumes. Returns `None` if there are too few volumes for two
+/// data shards. With fewer than `reserve_data_min`, the blob frees no space, and may not use the reserve.
 pub(super) async fn create_shards(
     (pool, mut usable): (&VolumePool, Vec<&Arc<VolumeSlot>>),
     blob: BlobId,
     new: &NewBlob,
-    (cell_blocks_max, data_min): (u8, u8),
+    (cell_blocks_max, reserve_data_min): (u8, u8),
 ) -> Option<(ErasureCode, Vec<CopyWrite>)> {
     let (mut last_code, mut files) = (None, Vec::new());
     loop {
-        let code = pool.code_for(new, usable.len(), cell_blocks_max).filter(|code| code.data >= data_min)?;
+        let code = pool.code_for(new, usable.len(), cell_blocks_max).filter(|code| code.data >= 2)?;
+        let new = &NewBlob { may_use_reserve: new.may_use_reserve && code.data >= reserve_data_min, ..*new };
         if last_code.replace(code) != Some(code) {
             files = (0..code.width()).map(|_| None).collect();
         }
