@@ -156,7 +156,7 @@ impl Database {
     /// Opens the database. Without room for the rows of its logs, they stay in memory.
     pub(super) fn open_with(path: &Path, slot: u64, setup: &Setup, has_room: bool) -> Result<Self, Error> {
         wal::check_manifest(&RealDisk, path)?;
-        wal::check_newest(&RealDisk, path)?;
+        wal::check_ends(&RealDisk, path)?;
         // Relaxed writes reach the disk in any order, so gaps after a crash are expected.
         if setup.durability == Durability::Strict {
             wal::check(&RealDisk, path)?;
@@ -233,7 +233,7 @@ impl Database {
             return Err(Error::corrupt(path.display().to_string(), "there is no database"));
         }
         wal::check_manifest(&RealDisk, path)?;
-        wal::check_newest(&RealDisk, path)?;
+        wal::check_ends(&RealDisk, path)?;
         if setup.durability == Durability::Strict {
             wal::check(&RealDisk, path)?;
         }

@@ -10,9 +10,9 @@
 //! by one that begins with the next sequence number; then an earlier crash tore the write, and it was dropped
 //! at that time. If the next log begins with a higher sequence number, the torn write was acknowledged.
 //!
-//! RocksDB replays the logs that it finds. [`check_newest`] notices that the newest one is missing, but nothing notices
-//! the loss of only an older one. `track_and_verify_wals_in_manifest` would, but RocksDB 11.8 then crashes in a process
-//! that opens the database for reading without that option, as earlier releases do.
+//! RocksDB replays the logs that it finds, and does not notice that one is missing. The manifest shows that for the oldest
+//! and the newest log, and the sequence numbers for those between. `track_and_verify_wals_in_manifest` is no alternative:
+//! RocksDB 11.8 then crashes in a process that opens the database for reading without that option, as earlier releases do.
 //!
 //! Format (RocksDB wiki, "Write Ahead Log File Format"): blocks of 32 KiB. Records do not cross blocks;
 //! longer writes are split into fragments.
@@ -40,6 +40,12 @@ const LAST: u8 = 4;
 /// Tag with which the manifest's record of a flush begins. Its value is the number of the first log that the flush does not cover.
 const LOG_NUMBER_TAG: u32 = 2;
 
+/// Tag of the number below which all logs are obsolete.
+const OLDEST_LOG_TAG: u32 = 10;
+
+/// Tags of the other integers that can precede it in a record.
+const OTHER_TAGS: [u32; 3] = [3, 9, 203];
+
 /// End of a log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum LogEnd {
@@ -57,11 +63,22 @@ pub(super) fn check(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
     let mut logs: Vec<(u64, &String)> =
         names.iter().filter_map(|name| Some((log_number(name)?, name))).collect();
     logs.sort_unstable();
+    let oldest = manifest_of(disk, database).and_then(|path| scan(disk, &path).ok()).map(|it| it.oldest_log);
     let mut previous = PreviousLogs::default();
-    for (_, name) in logs {
+    for (number, name) in logs {
         let path = database.join(name);
         let scan = scan(disk, &path).map_err(|error| Error::io("read", &path, &error))?;
         previous.follow(&scan)?;
+        if let (Some(first), Some(expected)) = (scan.first, previous.end_of_needed)
+            && first > expected
+        {
+            let why = "it is missing or shortened, and a start without its writes would lose acknowledged rows. If the \
+                       server has run with `--durability relaxed`, start it once more in that way";
+            return Err(Error::corrupt(format!("the log before {}", path.display()), why));
+        }
+        if oldest.is_some_and(|oldest| number >= oldest) {
+            previous.end_of_needed = scan.complete.or(previous.end_of_needed);
+        }
         match scan.log_end() {
             LogEnd::Clean => {}
             LogEnd::Torn(at) => {
@@ -83,21 +100,35 @@ pub(super) fn check(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// Fails if the newest log is missing. It has the writes since the last flush, also after a clean shutdown.
-pub(super) fn check_newest(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
+/// Fails if the oldest or the newest log with writes that no table has is missing. There are such logs also after a clean shutdown.
+pub(super) fn check_ends(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
     // RocksDB reports an unreadable manifest by itself.
-    let Some(manifest) = manifest_of(disk, database).and_then(|path| scan(disk, &path).ok()) else {
-        return Ok(());
-    };
+    let Some(path) = manifest_of(disk, database) else { return Ok(()) };
+    let Ok(manifest) = scan(disk, &path) else { return Ok(()) };
     let names = names_in(disk, database)?;
-    let is_missing = match names.iter().filter_map(|name| log_number(name)).max() {
-        Some(newest) => newest < manifest.unflushed_log,
+    let logs = Vec::from_iter(names.iter().filter_map(|name| log_number(name)));
+    let lacks_newest = match logs.iter().max() {
+        Some(newest) => *newest < manifest.unflushed_log,
         // The first start writes the options after it has created a log.
         None => manifest.unflushed_log > 0 || names.iter().any(|name| name.starts_with("OPTIONS-")),
     };
-    let why = "its newest log (NUMBER.log) is missing, and a start without it would lose acknowledged rows. \
-               If the volume is a pool, mount all of its disks";
-    if is_missing { Err(Error::corrupt(database.display().to_string(), why)) } else { Ok(()) }
+    if lacks_newest {
+        return Err(missing(format!("the newest log (NUMBER.log) of {}", database.display())));
+    }
+    // A flush records the number of a log. A start records a lower one, and creates its log and then a new manifest. Only the very
+    // first manifest is older than all logs.
+    let created = path.to_str().and_then(|path| path.rsplit_once('-')?.1.parse::<u64>().ok()).unwrap_or(1);
+    let oldest = manifest.oldest_log..=manifest.oldest_log.max(created);
+    match created > 1 && !logs.is_empty() && !logs.iter().any(|log| oldest.contains(log)) {
+        true => Err(missing(format!("the oldest log (NUMBER.log) of {}", database.display()))),
+        false => Ok(()),
+    }
+}
+
+fn missing(log: String) -> Error {
+    let why = "it is missing, and a start without it would lose acknowledged rows. If the volume is a pool, mount all \
+               of its disks";
+    Error::corrupt(log, why)
 }
 
 fn names_in(disk: &dyn Disk, database: &Path) -> Result<Vec<String>, Error> {
@@ -149,6 +180,8 @@ pub(super) fn log_end(disk: &dyn Disk, path: &Path) -> std::io::Result<(LogEnd, 
 struct PreviousLogs {
     /// Sequence number after the last complete write.
     expected: Option<u64>,
+    /// The same for the logs that are not obsolete.
+    end_of_needed: Option<u64>,
     /// Log with a torn end, if no log with writes followed yet.
     torn: Option<(PathBuf, u64)>,
 }
@@ -196,6 +229,8 @@ struct Scan {
     lost: Option<(u64, u64)>,
     /// Only in a manifest: a log with this number or a higher one has been created.
     unflushed_log: u64,
+    /// Only in a manifest: the logs with lower numbers are obsolete.
+    oldest_log: u64,
 }
 
 /// After damage, a write belongs to this log if its sequence number is at most this much higher than the
@@ -258,12 +293,24 @@ impl Scan {
             self.sequence = first.wrapping_add(u64::from(count));
             self.first.get_or_insert(first);
         }
-        // RocksDB and postcard have the same variable-length integers.
-        if begins && let Ok((LOG_NUMBER_TAG, number)) = postcard::from_bytes::<(u32, u64)>(payload) {
-            self.unflushed_log = self.unflushed_log.max(number);
+        if begins {
+            self.read_log_numbers(payload);
         }
         if matches!(kind, FULL | LAST) && self.damage.is_none() {
             self.complete = Some(self.sequence);
+        }
+    }
+
+    /// Reads the integers with which a record of a manifest begins. RocksDB and postcard encode them in the same way.
+    fn read_log_numbers(&mut self, mut record: &[u8]) {
+        while let Ok(((tag, number), rest)) = postcard::take_from_bytes::<(u32, u64)>(record) {
+            match tag {
+                LOG_NUMBER_TAG => self.unflushed_log = self.unflushed_log.max(number),
+                OLDEST_LOG_TAG => self.oldest_log = self.oldest_log.max(number),
+                _ if OTHER_TAGS.contains(&tag) => {}
+                _ => return,
+            }
+            record = rest;
         }
     }
 

@@ -256,3 +256,39 @@ fn a_start_without_the_newest_log_is_refused_and_works_when_it_is_back() {
         assert_eq!(found(&open(&path).unwrap()), COMMITS);
     }
 }
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "damage from outside")]
+fn a_start_without_an_older_log_is_refused_and_works_when_it_is_back() {
+    // The oldest log is that of the first start, that of a later start, or one that a flush has begun.
+    for (restarts, flushes_all) in [(false, false), (true, false), (false, true), (true, true)] {
+        let directory = tempfile::tempdir().unwrap();
+        let (path, aside) = (directory.path().join("meta"), directory.path().join("aside"));
+        if restarts {
+            drop(open(&path).unwrap());
+        }
+        let meta = open(&path).unwrap();
+        let database = meta.set.leader().unwrap();
+        let flush = |family| database.db.flush_cf(database.family(family).unwrap()).unwrap();
+        for number in 1..=COMMITS {
+            commit(&meta, number).unwrap();
+            match number {
+                1 if flushes_all => ColumnFamily::ALL.iter().copied().for_each(flush),
+                2 | 3 => flush(ColumnFamily::Inline),
+                _ => {}
+            }
+        }
+        drop((database, meta));
+        let mut logs = names_in(&RealDisk, &path).unwrap();
+        logs.retain(|name| log_number(name).is_some());
+        logs.sort_unstable();
+        assert_eq!(logs.len(), 3, "{logs:?}");
+        for (log, reason) in logs.iter().zip(["oldest log", "the log before"]) {
+            std::fs::rename(path.join(log), &aside).unwrap();
+            let error = open(&path).map(drop).unwrap_err().to_string();
+            assert!(error.contains(reason), "{error}");
+            std::fs::rename(&aside, path.join(log)).unwrap();
+        }
+        assert_eq!(found(&open(&path).unwrap()), COMMITS);
+    }
+}
