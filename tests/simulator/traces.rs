@@ -1,5 +1,6 @@
 //! Checks the effects of a write that its objects do not show.
 
+use crate::clients::LARGE_METADATA;
 use crate::model::Bucket;
 use crate::model::BucketKind;
 use crate::model::Objects;
@@ -29,7 +30,13 @@ impl Traces {
             || self.folder_etag != after.folder_etag
             || contents(old) == contents(new);
         ensure(is_noticed, || "the ETag of the team folder is unchanged".to_owned())?;
-        ensure(self.trash_bytes == after.trash_bytes, || "a rename counts for the trash".to_owned())
+        let growth =
+            after.trash_bytes.zip(self.trash_bytes).map_or(0, |(after, before)| after.abs_diff(before));
+        // In a team folder, an entry counts for large metadata, as an object does for the quota.
+        let of_metadata = LARGE_METADATA..2 * LARGE_METADATA;
+        ensure(growth == 0 || self.folder_etag.is_some() && of_metadata.contains(&(growth as usize)), || {
+            format!("a rename counts for the trash: {:?}, then {:?}", self.trash_bytes, after.trash_bytes)
+        })
     }
 }
 
