@@ -8,13 +8,18 @@ use serde_json::json;
 use crate::harness::raw::Reply;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
+use crate::model::Access;
 use crate::model::Bucket;
+use crate::model::Credential;
 use crate::model::FOLDERS;
 use crate::model::ShareLink;
+use crate::model::USERS;
+use crate::model::Validity;
 use crate::step::Sender;
 use crate::step::Write;
 use crate::world::Played;
 use crate::world::World;
+use crate::world::call;
 use crate::world::ensure;
 use crate::world::json_of;
 use crate::world::success;
@@ -130,8 +135,30 @@ impl World<'_> {
         let new = json!({ "bucket": bucket.name, "key": key, "access": "read", "expires": null });
         let link = json_of(&self.console("POST", "share-links", &new)?);
         let [id, token] = ["id", "token"].map(|field| link[field].as_str().unwrap().to_owned());
-        self.model.links.push(ShareLink { id, token, bucket: bucket.name.clone(), key: Some(key) });
+        self.model.links.push(ShareLink {
+            id,
+            token,
+            bucket: bucket.name.clone(),
+            key: Some(key),
+            suspended: None,
+        });
         Ok(true)
+    }
+
+    /// Restores a file from the bin of a team folder. Returns `false` if no member can do that.
+    pub fn restore_from_bin(&self, bucket: &Bucket, key: &str) -> Played {
+        let may_restore = |key: &&Credential| {
+            key.validity == Validity::Active
+                && key.user == USERS[1]
+                && bucket.access_of(key.user) == Access::Change
+        };
+        let Some(member) = self.model.credentials.iter().rfind(may_restore) else { return Ok(false) };
+        let console =
+            self.client_of(&self.sites[0], member).at(self.sites[0].running().console_address.unwrap());
+        let restore = json!({ "bucket": bucket.name, "keys": [key] });
+        let task =
+            json_of(&success(self.repeat(|| call(&console, "POST", "/-/api/files/restore", &restore)))?);
+        ensure(task["done"] == 1, || format!("the task is {task}")).map(|()| true)
     }
 
     /// Revokes the oldest link of a bucket that has not ended.

@@ -119,6 +119,8 @@ pub struct ShareLink {
     pub bucket: String,
     /// `None` after the link has ended.
     pub key: Option<&'static str>,
+    /// Its key, if the last change of its bucket has deleted that.
+    pub suspended: Option<&'static str>,
 }
 
 #[derive(Debug, Default)]
@@ -241,7 +243,9 @@ impl Model {
         let bucket = self.buckets[slot].as_mut().unwrap();
         for link in self.links.iter_mut().filter(|link| link.bucket == bucket.name) {
             let followed = renamed.filter(|(from, _)| link.key == Some(from)).map(|(_, to)| to);
-            link.key = followed.or(link.key).filter(|key| objects.contains_key(key));
+            let key = followed.or(link.key);
+            link.key = key.filter(|key| objects.contains_key(key));
+            link.suspended = key.filter(|_| link.key.is_none());
         }
         bucket.last_version = None;
         std::mem::replace(&mut bucket.objects, objects)

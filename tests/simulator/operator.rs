@@ -51,14 +51,16 @@ impl World<'_> {
         self.finish_restore(slot, &restore).map(|()| true)
     }
 
-    /// Brings back the object that the last change of a bucket without versions has deleted.
+    /// Brings back the object that the last change of a bucket without versions has deleted. In a team folder, a member does that,
+    /// and its links return too.
     pub fn undelete(&mut self, slot: usize, key: &'static str) -> Played {
         let is_plain = |bucket: &&Bucket| {
-            bucket.settings.kind == BucketKind::Plain
+            matches!(bucket.settings.kind, BucketKind::Plain | BucketKind::Team)
                 && self.can_restore(bucket)
                 && !key.starts_with(EXPIRING)
         };
-        let Some(Bucket { name, history, objects, .. }) = self.model.buckets[slot].as_ref().filter(is_plain)
+        let Some(bucket @ Bucket { name, history, objects, .. }) =
+            self.model.buckets[slot].as_ref().filter(is_plain)
         else {
             return Ok(false);
         };
@@ -77,7 +79,12 @@ impl World<'_> {
         }
         let mut objects = objects.clone();
         objects.insert(key, object.clone());
-        self.command(0, "POST", &format!("buckets/{name}/trash/restore"), &json!({ "key": key }))?;
+        if bucket.settings.kind == BucketKind::Team && self.restore_from_bin(bucket, key)? {
+            let of_file = self.model.links.iter_mut().filter(|link| link.bucket == *name);
+            of_file.filter(|link| link.suspended == Some(key)).for_each(|link| link.key = Some(key));
+        } else {
+            self.command(0, "POST", &format!("buckets/{name}/trash/restore"), &json!({ "key": key }))?;
+        }
         self.model.replace_objects(slot, objects, None);
         self.note_state(slot);
         Ok(true)

@@ -197,6 +197,30 @@ fn each_changing_operation_is_played_or_excused() {
     world.settle().and_then(|()| world.check_disks()).and_then(|()| world.check_nothing_is_left()).unwrap();
 }
 
+#[test]
+fn the_link_of_a_deleted_file_returns_with_it_on_the_other_site() {
+    let Some(clock) = TestClock::take() else { return };
+    let (time, features) = (Time::new(clock), BTreeSet::new());
+    let mut world = World::start(&time, &features).unwrap();
+    for step in [
+        Step::CreateBucket(0, settings(BucketKind::Team)),
+        Step::SetMember(0, "bob", Access::Change),
+        Step::Write(0, Sender::Member, Write::Put("a", PIECE)),
+        Step::CreateLink(0, "a"),
+        Step::AddStandby,
+        Step::Write(0, Sender::WebDav, Write::Delete("a")),
+        Step::Settle,
+        Step::FailOver,
+        Step::Undelete(0, "a"),
+        Step::Settle,
+    ] {
+        assert!(world.play(&step).unwrap(), "{step:?} has no effect");
+    }
+    assert_eq!(world.model.links[0].key, Some("a"));
+    assert!(world.play(&Step::Write(0, Sender::Root, Write::Delete("a"))).unwrap());
+    world.settle().and_then(|()| world.check_disks()).and_then(|()| world.check_nothing_is_left()).unwrap();
+}
+
 /// The standby still has an archived object that its unreachable primary deletes.
 #[test]
 fn an_old_primary_deletes_nothing_in_the_archive() {

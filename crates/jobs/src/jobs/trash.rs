@@ -28,6 +28,8 @@ pub struct TrashJob {
     after: Option<BucketId>,
     /// Last row of an erased blob that was checked. Each pass checks one page.
     erased_after: Option<RowKey>,
+    /// Last list of suspended links and shares that was checked. Each pass checks one page.
+    suspended_after: Option<RowKey>,
     total: TrashSize,
     idle_visits: Duration,
     pause: Duration,
@@ -39,6 +41,7 @@ impl TrashJob {
             store,
             after: None,
             erased_after: None,
+            suspended_after: None,
             total: TrashSize::default(),
             idle_visits: Duration::ZERO,
             pause: PAUSE,
@@ -67,6 +70,7 @@ impl TrashJob {
             after = trash.expire_buckets(after).await?;
         }
         self.erased_after = trash.expire_erasures(self.erased_after.take()).await?;
+        self.suspended_after = self.store.sharing().expire_suspended(self.suspended_after.take()).await?;
         trash.set_total(self.total).await?;
         self.pause = PAUSE.max(self.idle_visits * REST_FACTOR);
         self.reset();

@@ -194,7 +194,7 @@ impl HomeTransfer<'_> {
     /// Does step 2.
     async fn pass_shares(&self) -> Result<(), Error> {
         let sharing = self.call.service.store.sharing();
-        for key in sharing.keys(self.bucket, "").await?.iter().filter(|key| !key.is_empty()) {
+        for key in sharing.all_keys(self.bucket, "").await?.iter().filter(|key| !key.is_empty()) {
             for id in sharing.get(self.bucket, key).await?.shares {
                 self.pass_share(&id).await?;
                 failpoint!("handover::share::after");

@@ -24,6 +24,7 @@ use crate::base::Session;
 use crate::base::SignIn;
 use crate::base::SignInMethod;
 use crate::base::Timestamp;
+use crate::meta::keys::suspended::is_suspended;
 use crate::policy::binding::ISSUER_ID;
 use crate::store::identity_keys;
 use crate::store::records;
@@ -171,7 +172,7 @@ impl IamService {
         let ended = || LookupError::Credential(CredentialError::InvalidToken);
         let link: records::ShareLink =
             self.record(&identity_keys::share_link(id)).await?.ok_or_else(ended)?;
-        if link.expires.is_some_and(|expires| expires <= self.clock.now()) {
+        if is_suspended(&link.key) || link.expires.is_some_and(|expires| expires <= self.clock.now()) {
             return Err(ended());
         }
         let canonical_id = self.canonical_id(link.account).await?.ok_or_else(ended)?;

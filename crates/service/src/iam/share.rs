@@ -37,6 +37,8 @@ use crate::base::Identity;
 use crate::base::Lineage;
 use crate::base::Principal;
 use crate::base::Timestamp;
+use crate::meta::keys::suspended::is_suspended;
+use crate::meta::keys::suspended::shown;
 use crate::recovery::Recovery as _;
 use crate::s3::date;
 use crate::s3::error_code::ErrorCode;
@@ -129,7 +131,7 @@ pub(super) fn require_room(known: &[(String, FileShare)], new: &FileShare) -> Re
     // Each request of the recipient has the keys of all its shares in its policies.
     let weight = |is_counted: &dyn Fn(&FileShare) -> bool| -> usize {
         let counted = known.iter().filter(|(_, share)| is_counted(share));
-        counted.map(|(_, share)| 1 + literal(&share.key).len() / 256).sum()
+        counted.map(|(_, share)| 1 + literal(shown(&share.key)).len() / 256).sum()
     };
     let own = weight(&|share| share.owner_id() == new.owner_id());
     let of_kind = weight(&|share| share.owner.is_some() == new.owner.is_some());
@@ -259,8 +261,19 @@ impl IamService {
         }))
     }
 
-    /// Returns all rows of the shares of a user or group, with their ids.
+    /// Returns the shares of a user or group that are not suspended, with their ids.
     pub(super) async fn share_rows(
+        &self,
+        account: AccountId,
+        recipient: &str,
+    ) -> Result<Vec<(String, FileShare)>, Error> {
+        let mut shares = self.all_share_rows(account, recipient).await?;
+        shares.retain(|(_, share)| !is_suspended(&share.key));
+        Ok(shares)
+    }
+
+    /// The same with the suspended ones.
+    pub(super) async fn all_share_rows(
         &self,
         account: AccountId,
         recipient: &str,
@@ -272,7 +285,25 @@ impl IamService {
         Ok(shares)
     }
 
-    /// Returns those of them that give access now.
+    /// Checks a limit on the shares of a recipient. The suspended ones end if they take the room that a new share needs.
+    pub(super) async fn make_room(
+        &self,
+        (account, recipient): (AccountId, &str),
+        limit: impl Fn(&[(String, FileShare)]) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        let mut shares = self.all_share_rows(account, recipient).await?;
+        if limit(&shares).is_ok() {
+            return Ok(());
+        }
+        let mut transaction = Transaction::new();
+        for (id, _) in shares.extract_if(.., |(_, share)| is_suspended(&share.key)) {
+            transaction.delete(file_keys::share(&id));
+        }
+        limit(&shares)?;
+        Ok(self.store.identities().commit(transaction).await.map(drop)?)
+    }
+
+    /// Returns the shares of a user or group that give access now.
     async fn shares_for(&self, account: AccountId, recipient: &str) -> Result<Vec<ActiveShare>, Error> {
         let (mut shares, mut checked) = (Vec::new(), Vec::<(_, Option<InheritedLimits>)>::new());
         for (id, share) in self.share_rows(account, recipient).await? {
@@ -301,7 +332,7 @@ impl IamService {
         account: AccountId,
         share: &FileShare,
     ) -> Result<bool, Error> {
-        Ok(self.check_share(account, share).await?.is_some())
+        Ok(!is_suspended(&share.key) && self.check_share(account, share).await?.is_some())
     }
 
     /// Returns `None` if the owner of a share, or an access key that has made it, cannot be used.
@@ -389,7 +420,7 @@ impl IamService {
         let mut made = Vec::new();
         for home in self.owned_homes(account, user_id).await? {
             let Some(home) = self.store.buckets().get_by_name(&home).await? else { continue };
-            for key in self.store.sharing().keys(home.record.id, "").await? {
+            for key in self.store.sharing().all_keys(home.record.id, "").await? {
                 for (id, share) in self.shares_of(home.record.id, &key).await? {
                     if share.owner_id() == Some(user_id) && !share.is_ownership() {
                         made.push((home.record.id, key.clone(), id));
@@ -426,12 +457,13 @@ impl IamService {
             self.refuse_during_restore(&share.bucket, &share.key).await?;
         }
         let id = format!("{account}/{recipient}/{}", id::unique("", self.entropy.as_ref()));
-        match needs_consent {
-            true => {
-                share_offer::require_inbox_room(&offers, share).map(|()| Some(share_offer::offer_id(&id)))
-            }
-            false => require_room(&known, share).map(|()| Some(id)),
+        if needs_consent {
+            let inbox = share_offer::inbox_of(recipient);
+            self.make_room((account, &inbox), |offers| share_offer::require_inbox_room(offers, share))
+                .await?;
+            return Ok(Some(share_offer::offer_id(&id)));
         }
+        self.make_room((account, recipient), |known| require_room(known, share)).await.map(|()| Some(id))
     }
 
     /// Refuses a new link or share whose maker cannot see yet what it will show.
@@ -504,17 +536,21 @@ impl IamService {
         Err(Error::new(ErrorCode::SlowDown))
     }
 
-    /// Deletes a share or offer of this file or folder. The deletion has been authorized.
-    pub(crate) async fn delete_share(&self, path: (BucketId, &str), id: &str) -> Result<(), Error> {
+    /// Deletes a share or offer of this file or folder, also while it is suspended. The deletion has been authorized.
+    pub(crate) async fn delete_share(&self, (bucket, key): (BucketId, &str), id: &str) -> Result<(), Error> {
         let id = share_offer::public_id(id);
         let ids = [share_offer::offer_id(&id), id];
         for _ in 0..ATTEMPTS_MAX {
-            let (mut transaction, mut is_known) = (Transaction::new(), false);
+            let (mut transaction, mut is_known, mut listed_at) = (Transaction::new(), false, key.to_owned());
+            for id in &ids {
+                let share = self.record::<FileShare>(&file_keys::share(id)).await?;
+                listed_at = share.filter(|it| shown(&it.key) == shown(key)).map_or(listed_at, |it| it.key);
+            }
             let remove = |path: &mut crate::store::records::SharedPath| {
                 is_known = path.shares.iter().any(|known| ids.contains(known));
                 path.shares.retain(|known| !ids.contains(known));
             };
-            self.store.sharing().edit(&mut transaction, path, remove).await?;
+            self.store.sharing().edit(&mut transaction, (bucket, &listed_at), remove).await?;
             if !is_known {
                 return Err(no_such_share());
             }

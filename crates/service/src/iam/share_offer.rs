@@ -1,6 +1,6 @@
 //! Offers: shares from strangers that wait for the consent of their recipient. Also the senders whom a user has blocked.
 //!
-//! An offer is the row of a share under another prefix. Its file lists it like a share, so it follows a rename and ends with a
+//! An offer is the row of a share under another prefix. Its file lists it like a share, so it follows a rename and a
 //! deletion. Loading the recipient never reads this prefix, so an offer gives no access and slows no request down.
 //! Clients know an offer by the id that it will have as a share.
 
@@ -172,7 +172,7 @@ pub async fn accept(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
         }
         let Some(offer) = store.identities().get::<FileShare>(&row).await? else { continue };
         let (share, mut transaction, mut is_listed) = (offer.record, Transaction::new(), false);
-        require_room(&known, &share)?;
+        service.make_room((call.account, user_id), |known| require_room(known, &share)).await?;
         let bucket = store.buckets().get_by_name(&share.bucket).await?.ok_or_else(no_such_share)?;
         let rename = |path: &mut SharedPath| {
             is_listed = path.shares.contains(&offered);
@@ -215,7 +215,7 @@ pub async fn block(call: &IamContext<'_>, sender: &Name) -> Result<(), Error> {
     })
     .await?;
     for recipient in [&inbox_of(user_id), user_id] {
-        for (id, share) in service.share_rows(call.account, recipient).await? {
+        for (id, share) in service.all_share_rows(call.account, recipient).await? {
             if share.owner_id() == Some(&sender.id)
                 && let Some(bucket) = service.store.buckets().get_by_name(&share.bucket).await?
             {

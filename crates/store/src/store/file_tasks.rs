@@ -270,12 +270,8 @@ impl TaskStep<'_> {
         let mut files = Vec::new();
         while let Some(item) = self.task.items.get(next.position.0).filter(|_| files.len() < PAGE) {
             let after = next.position.1.take();
-            if after.is_none()
-                && is_folder(&item.from)
-                && matches!(self.task.kind, FileTaskKind::Move | FileTaskKind::Delete)
-            {
-                let to = self.is_rename().then_some(item.to.as_str());
-                self.store.sharing().follow_folder(self.task.source.1, &item.from, to).await?;
+            if after.is_none() && is_folder(&item.from) {
+                self.prepare_grants(item).await?;
             }
             let (page, after) =
                 self.store.file_tasks().files(self.task, &item.from, after.as_deref()).await?;
@@ -297,7 +293,22 @@ impl TaskStep<'_> {
                 }
             }
         }
+        if self.task.kind == FileTaskKind::Restore && next.has_ended() {
+            for item in &self.task.items {
+                self.store.sharing().resume(self.task.source.1, &item.from, self.task.started).await?;
+            }
+        }
         Ok(())
+    }
+
+    /// Moves or ends the links and shares of a folder before its first file changes.
+    async fn prepare_grants(&self, folder: &FileTaskItem) -> Result<(), Error> {
+        let (sharing, to) = (self.store.sharing(), self.is_rename().then_some(folder.to.as_str()));
+        match self.task.kind {
+            FileTaskKind::Move => sharing.follow_folder(self.task.source.1, &folder.from, to).await,
+            FileTaskKind::Delete => sharing.end_before_deletion(&self.source.record, &folder.from).await,
+            FileTaskKind::Copy | FileTaskKind::Restore => Ok(()),
+        }
     }
 
     const fn objects(&self) -> ObjectIndex<'_> {

@@ -64,6 +64,7 @@ pub mod sharing;
 pub mod site;
 mod site_keys;
 mod state;
+mod suspension;
 mod totals;
 pub(crate) mod transfer;
 pub mod trash;

@@ -1,4 +1,5 @@
-//! Binds share links and shares to files and folders. They follow a rename, and end in the commit that deletes the object.
+//! Binds share links and shares to files and folders. They follow a rename. The commit that deletes the object ends them, or
+//! suspends them if people can restore it (`suspension`).
 //!
 //! The object of a folder is its marker, the empty object whose key ends with a slash.
 
@@ -9,6 +10,8 @@ use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::keys::files;
 use crate::meta::keys::identity;
+use crate::meta::keys::suspended;
+use crate::meta::keys::trash::TrashId;
 use crate::meta::records::BucketFiles;
 use crate::meta::records::FileShare;
 use crate::meta::records::GrantMove;
@@ -38,18 +41,22 @@ pub(in crate::store) enum GrantHeir<'a> {
     Renamed(&'a str),
     /// The file is the backup of this one during a save. Only the links and shares that came from there return.
     Saved(&'a str),
+    /// The file or folder goes to the trash, and its grants get this key.
+    Suspended(&'a str),
+    /// It returns from the trash. Other files can have had its key meanwhile, so that counts as a move.
+    Resumed(&'a str),
 }
 
 impl<'a> GrantHeir<'a> {
     const fn key(self) -> &'a str {
-        let (Self::Renamed(key) | Self::Saved(key)) = self;
+        let (Self::Renamed(key) | Self::Saved(key) | Self::Suspended(key) | Self::Resumed(key)) = self;
         key
     }
 
     /// Returns whether a link or share of a list follows.
     fn takes(self, path: &SharedPath, id: &str) -> bool {
         match self {
-            Self::Renamed(_) => true,
+            Self::Renamed(_) | Self::Suspended(_) | Self::Resumed(_) => true,
             Self::Saved(key) => path.moves.iter().any(|last| last.id == id && last.from == key),
         }
     }
@@ -62,6 +69,8 @@ impl<'a> GrantHeir<'a> {
                 GrantMove { id, from: from.to_owned(), at: now, earlier: last.map(|last| last.at) }
             }
             Self::Saved(_) => GrantMove { id, from: String::new(), at: last?.earlier?, earlier: None },
+            Self::Suspended(_) => last?.clone(),
+            Self::Resumed(_) => GrantMove { id, from: String::new(), at: now, earlier: None },
         })
     }
 }
@@ -165,7 +174,7 @@ impl SharedPaths<'_> {
         }
     }
 
-    /// Returns the keys with links or shares that begin with `prefix`.
+    /// Returns the keys with links or shares that begin with `prefix`, without suspended ones.
     pub async fn keys(self, bucket: BucketId, prefix: &str) -> Result<Vec<String>, Error> {
         let (mut keys, mut after) = (Vec::new(), None);
         loop {
@@ -242,49 +251,53 @@ impl SharedPaths<'_> {
         Ok(found.record)
     }
 
-    /// Moves the links and shares of an object that a transaction removes to the key `to`, or ends them.
+    /// Moves the links and shares of an object that a transaction removes to the key `to`. Without one, they are suspended with the
+    /// entry of its deletion, or else they end.
     pub(in crate::store) async fn follow(
         self,
         transaction: &mut Transaction,
         from: &VersionedKey<'_>,
         to: Option<GrantHeir<'_>>,
+        deletion: Option<TrashId>,
     ) -> Result<(), Error> {
         if from.bucket().shared::<BucketFiles>()?.is_none() {
             return Ok(());
         }
+        let in_trash = deletion.map(|entry| suspended::key(from.key.as_str(), entry));
+        let to = to.or(in_trash.as_deref().map(GrantHeir::Suspended));
         // Its future would enlarge that of every request.
         Box::pin(self.rebind(transaction, (from.bucket, from.key.as_str()), to)).await
     }
 
     /// Gives a new object the links and shares that its key has just lost to the backup file `KEY~`. Some programs never delete
-    /// that file. `from` is the earlier key of the new object, if it arrives by a rename.
+    /// that file. `from` is the earlier key of the new object, if it arrives by a rename. Returns whether it has got any.
     pub(in crate::store) async fn return_from_backup(
         self,
         transaction: &mut Transaction,
         (bucket, key): (BucketId, &str),
         from: Option<&str>,
-    ) -> Result<(), Error> {
+    ) -> Result<bool, Error> {
         let backup = format!("{key}~");
         if is_folder(key)
             || is_temporary(key)
             || from.is_some_and(|from| from == backup || !is_temporary(from))
         {
-            return Ok(());
+            return Ok(false);
         }
         let path = self.get(bucket, &backup).await?;
         let is_of_save =
             |last: &GrantMove| last.from == key && self.store.now().distance(last.at) <= SAVE_TIME;
         let returning = path.moves.iter().filter(|last| is_of_save(last)).count();
         if returning == 0 || returning < path.links.len() + path.shares.len() {
-            return Ok(());
+            return Ok(false);
         }
         // One transaction can change the list of a key only once, and the rename brings that of the temporary file.
         if let Some(from) = from
             && self.get(bucket, from).await? != SharedPath::default()
         {
-            return Ok(());
+            return Ok(false);
         }
-        self.rebind(transaction, (bucket, &backup), Some(GrantHeir::Saved(key))).await
+        self.rebind(transaction, (bucket, &backup), Some(GrantHeir::Saved(key))).await.map(|()| true)
     }
 
     /// Ends the links and shares of a whole bucket in the transaction that deletes it. Shares name their bucket, so they would apply
@@ -297,6 +310,8 @@ impl SharedPaths<'_> {
         if transaction.is_from_primary || bucket.shared::<BucketFiles>()?.is_none() {
             return Ok(());
         }
+        // They can be too many for one transaction.
+        self.end_suspended(bucket.id, |_| true).await?;
         self.rebind(transaction, (bucket.id, ""), None).await
     }
 
@@ -355,7 +370,7 @@ impl SharedPaths<'_> {
         Ok(())
     }
 
-    async fn rebind(
+    pub(super) async fn rebind(
         self,
         transaction: &mut Transaction,
         (bucket, from): (BucketId, &str),

@@ -18,6 +18,7 @@ use crate::meta::Transaction;
 use crate::meta::keys::SystemRow;
 use crate::meta::keys::files;
 use crate::meta::keys::identity;
+use crate::meta::keys::suspended::is_suspended;
 use crate::meta::records::FileShare;
 use crate::meta::records::Record;
 use crate::meta::records::ShareLink;
@@ -76,13 +77,14 @@ impl SharedPaths<'_> {
         Ok(shares + self.end_unlisted::<ShareLink>(identity::all_of(identity::Kind::ShareLink)).await?)
     }
 
-    /// Returns the shares in these buckets.
+    /// Returns the shares in these buckets that are not suspended.
     pub(crate) async fn shares_in(self, buckets: &BTreeSet<&str>) -> Result<Vec<FileShare>, Error> {
         Ok(self
             .grants_in(SystemRow::Share.row(), buckets)
             .await?
             .into_iter()
-            .map(|(_, share)| share)
+            .map(|(_, share): (_, FileShare)| share)
+            .filter(|share| !is_suspended(&share.key))
             .collect())
     }
 

@@ -5,12 +5,17 @@ use twox_hash::XxHash3_64;
 use super::ColumnFamily;
 use super::RowKey;
 use super::SystemRow;
+use super::suspended;
 use crate::base::AccountId;
 use crate::base::BucketId;
 
-/// Returns the key of the list of links and shares of a file or folder. It is also the prefix of the lists of all longer keys.
+/// Returns the key of the list of links and shares of a file or folder. It is also the prefix of the lists of all longer keys,
+/// without the [`suspended`] ones.
 pub fn shared_path(bucket: BucketId, key: &str) -> RowKey {
-    SystemRow::SharedPath.key(format_args!("{:016x}/{key}", bucket.0))
+    match suspended::parse(key) {
+        Some((key, entry)) => suspended::list(bucket, key, entry),
+        None => SystemRow::SharedPath.key(format_args!("{:016x}/{key}", bucket.0)),
+    }
 }
 
 /// Returns the object key in a key of [`shared_path`].

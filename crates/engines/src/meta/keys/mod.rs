@@ -23,6 +23,7 @@ mod location;
 pub mod packs;
 mod parsed;
 pub mod recovery;
+pub mod suspended;
 pub mod trash;
 
 pub use catalogue::CopyKind;

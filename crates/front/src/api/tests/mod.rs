@@ -47,6 +47,7 @@ mod sharing;
 mod side_effects;
 mod slow_bodies;
 mod statements;
+mod suspended_grants;
 mod tags;
 mod thumbnails;
 mod unreadable;

@@ -18,6 +18,7 @@ use crate::iam::IamService;
 use crate::iam::entity::Entity as _;
 use crate::iam::share::ATTEMPTS_MAX;
 use crate::iam::share_offer;
+use crate::meta::keys::suspended::is_suspended;
 use crate::s3::error_code::ErrorCode;
 use crate::store::Transaction;
 use crate::store::identity_keys;
@@ -82,6 +83,7 @@ pub(crate) async fn unread(call: &IamContext<'_>) -> Result<Vec<UnreadNotice>, E
     }
     for (link, at) in state.uploads {
         if let Some(ShareLink { bucket, key, .. }) = service.record(&identity_keys::share_link(&link)).await?
+            && !is_suspended(&key)
         {
             unread.push(UnreadNotice { kind: NoticeKind::Upload, at, sender: None, bucket, key });
         }

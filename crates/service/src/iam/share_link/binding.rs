@@ -1,4 +1,4 @@
-//! Binds a link to its file or folder, so that it follows a rename and ends with a deletion.
+//! Binds a link to its file or folder, so that it follows a rename and a deletion.
 
 use std::sync::Arc;
 

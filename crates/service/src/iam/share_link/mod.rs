@@ -31,6 +31,8 @@ use super::transaction::IamTransaction;
 use crate::base::AccountId;
 use crate::base::Principal;
 use crate::base::Timestamp;
+use crate::meta::keys::suspended::is_suspended;
+use crate::meta::keys::suspended::shown;
 use crate::s3::error_code::ErrorCode;
 use crate::store::Expect;
 use crate::store::Transaction;
@@ -164,10 +166,7 @@ pub async fn create(
     let identities = service.store.identities();
     // Simultaneous calls of one owner would all pass the count.
     let _turn = service.link_changes.reserve(&context.budget_holder(), 1).await?;
-    let mine = identity_keys::share_links_of(owner.account, &owner.id);
-    if identities.scan::<Empty>(mine, None, LINKS_MAX).await?.len() >= LINKS_MAX {
-        return Err(limit_exceeded("ShareLinksPerUser", LINKS_MAX));
-    }
+    make_room(service, &owner).await?;
     if let ShareLinkOwner::Role { name, tags, .. } = &mut owner.record {
         // Tags of the role itself are read when the link is used.
         let role = identities.get::<Role>(&identity_keys::role(owner.account, name)).await?;
@@ -211,6 +210,25 @@ pub async fn create(
     Err(Error::new(ErrorCode::SlowDown))
 }
 
+/// Checks that an owner can have one more link. Its suspended links end if they take the room.
+async fn make_room(service: &IamService, owner: &Owner) -> Result<(), Error> {
+    let ids = service.indexed_ids(identity_keys::share_links_of(owner.account, &owner.id), LINKS_MAX).await?;
+    if ids.len() < LINKS_MAX {
+        return Ok(());
+    }
+    let (mut transaction, mut is_full) = (Transaction::new(), true);
+    for id in ids {
+        if let Some(info) = service.share_link(&id).await?.filter(|info| is_suspended(&info.link.key)) {
+            info.link.rows(&id).into_iter().for_each(|row| transaction.delete(row));
+            is_full = false;
+        }
+    }
+    if is_full {
+        return Err(limit_exceeded("ShareLinksPerUser", LINKS_MAX));
+    }
+    Ok(service.store.identities().commit(transaction).await.map(drop)?)
+}
+
 /// Returns the lineage of a link that the caller creates.
 async fn lineage(
     service: &IamService,
@@ -228,7 +246,7 @@ pub async fn own(service: &IamService, context: &RequestContext<'_>, id: &str) -
     link.filter(|link| owner.owns(link)).ok_or_else(no_such_link)
 }
 
-/// Returns the links of the caller.
+/// Returns the links of the caller, without the suspended ones.
 pub async fn list_own(
     service: &IamService,
     context: &RequestContext<'_>,
@@ -237,7 +255,8 @@ pub async fn list_own(
     let mine = identity_keys::share_links_of(owner.account, &owner.id);
     let mut links = Vec::new();
     for id in service.indexed_ids(mine, LINKS_MAX).await? {
-        if let Some(mut info) = service.share_link(&id).await?.filter(|info| owner.owns(&info.link)) {
+        let info = service.share_link(&id).await?;
+        if let Some(mut info) = info.filter(|info| owner.owns(&info.link) && !is_suspended(&info.link.key)) {
             info.token = Some(service.open_token(&info)?);
             links.push(info);
         }
@@ -256,7 +275,10 @@ pub async fn list_all(call: &IamContext<'_>, after: Option<&str>) -> Result<Shar
     let mut last = None;
     for (key, _) in &rows {
         if let [owner, id] = identity_keys::names(key)[..] {
-            links.extend(call.service.share_link(id).await?);
+            links.extend(call.service.share_link(id).await?.map(|mut info| {
+                info.link.key = shown(&info.link.key).to_owned();
+                info
+            }));
             last = Some(format!("{owner}/{id}"));
         }
     }
@@ -368,10 +390,12 @@ impl IamService {
         Ok(Some(ShareLinkInfo { id: id.to_owned(), token: None, link, used }))
     }
 
-    /// Returns whether a link has ended with the credentials that have created it, or with its bucket.
+    /// Returns whether a link has ended with the credentials that have created it or with its bucket, or is suspended.
     #[doc(hidden)]
     pub async fn is_link_revoked(&self, id: &str) -> Result<bool, Error> {
-        self.has_ended(&identity_keys::share_link_state(id)).await
+        let link = self.record::<ShareLink>(&identity_keys::share_link(id)).await?;
+        Ok(link.is_some_and(|link| is_suspended(&link.key))
+            || self.has_ended(&identity_keys::share_link_state(id)).await?)
     }
 
     fn open_token(&self, info: &ShareLinkInfo) -> Result<String, Error> {

@@ -2,7 +2,6 @@
 //! its own.
 
 use super::FileLayer;
-use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::store::records::FileTask;
@@ -14,8 +13,7 @@ impl FileLayer<'_> {
         let (store, bucket) = (self.store(), task.source.1);
         let shared = store.sharing().keys(bucket, "").await?;
         for folder in shared.iter().filter(|key| !key.is_empty() && is_folder(key)) {
-            let Some(deleted) = self.first_deletion_in(task, folder).await? else { continue };
-            if store.trash().is_newer_folder(bucket, folder, deleted).await? {
+            if self.restores_foreign_file(task, folder).await? {
                 let message = format!(
                     "The shared folder {folder:?} was given its name after the deletion, and others would \
                      see what is restored to it. Rename that folder or revoke its links and shares, and \
@@ -27,9 +25,9 @@ impl FileLayer<'_> {
         Ok(())
     }
 
-    /// Returns the earliest time at which one of the files of a restore was deleted from a folder.
-    async fn first_deletion_in(&self, task: &FileTask, folder: &str) -> Result<Option<Timestamp>, Error> {
-        let mut first = None;
+    /// Returns whether a restore brings a file to a folder from which it was not deleted.
+    async fn restores_foreign_file(&self, task: &FileTask, folder: &str) -> Result<bool, Error> {
+        let (trash, bucket) = (self.store().trash(), task.source.1);
         for item in &task.items {
             let path = match item.from.as_str() {
                 inner if inner.starts_with(folder) => inner,
@@ -38,15 +36,17 @@ impl FileLayer<'_> {
             };
             let mut after = None::<String>;
             loop {
-                let (files, next) =
-                    self.store().trash().deleted(task.source.1, path, after.as_deref()).await?;
-                let times = files.iter().map(|file| file.name.id.at).filter(|at| *at >= task.since);
-                (first, after) = (times.chain(first).min(), next);
+                let (mut files, next) = trash.deleted(bucket, path, after.as_deref()).await?;
+                files.retain(|file| file.name.id.at >= task.since);
+                if trash.has_foreign_file(bucket, folder, &files).await? {
+                    return Ok(true);
+                }
+                after = next;
                 if after.is_none() {
                     break;
                 }
             }
         }
-        Ok(first)
+        Ok(false)
     }
 }

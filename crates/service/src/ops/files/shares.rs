@@ -14,6 +14,7 @@ use crate::iam::IamContext;
 use crate::iam::people::colleagues;
 use crate::iam::people::colleagues::recipient_in;
 use crate::iam::share_offer::public_id;
+use crate::meta::keys::suspended::shown;
 use crate::ops::Error;
 use crate::policy::RequiredPermission;
 use crate::s3::error_code::ErrorCode;
@@ -72,7 +73,7 @@ pub struct Recipient {
     /// The shared file or folder.
     #[serde(skip_deserializing)]
     key: String,
-    /// `true` if the share gives no access, because its owner is disabled or the access key that has made it has ended.
+    /// `true` if the share gives no access, because its file is deleted, its owner is disabled or the access key that has made it has ended.
     #[serde(skip_deserializing)]
     ended: bool,
     /// `true` until the recipient has accepted the share.
@@ -109,7 +110,8 @@ impl FileLayer<'_> {
         }
     }
 
-    /// Returns the users and groups that a file or folder is shared with. With `is_recursive`, also those of all that is below it.
+    /// Returns the users and groups that a file or folder is shared with. With `is_recursive`, also those of all that is below it,
+    /// deleted files included.
     pub async fn recipients(
         &self,
         bucket: &str,
@@ -119,7 +121,7 @@ impl FileLayer<'_> {
         let bucket = self.open(bucket).await?;
         self.require_overseer(&bucket, key, LIST_SHARES).await?;
         let keys = match is_recursive && is_folder(key) {
-            true => self.store().sharing().keys(bucket.id(), key).await?,
+            true => self.store().sharing().all_keys(bucket.id(), key).await?,
             false => vec![key.to_owned()],
         };
         let mut recipients = Vec::new();
@@ -190,7 +192,7 @@ impl FileLayer<'_> {
             access: ShareAccess::of(&share),
             may_publish: Some(share.allows_links()),
             ended: !iam.is_share_in_force(account, &share).await?,
-            key: share.key,
+            key: shown(&share.key).to_owned(),
             name: share.recipient,
         })
     }

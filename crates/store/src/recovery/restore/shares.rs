@@ -189,7 +189,8 @@ impl Restores<'_> {
         for (key, removed) in &shares.exposing {
             self.store.sharing().end_since(bucket, key, *removed).await?;
         }
-        Ok(())
+        let is_later = |entry: &TrashKey| entry.id.at > scope.to && concerns(&scope.prefix, &entry.key);
+        Ok(self.store.sharing().end_suspended(bucket, is_later).await?)
     }
 
     /// Ends the links and shares that have come into a running restore: by a rename, or at the moment of its start.

@@ -21,6 +21,7 @@ use crate::meta::Transaction;
 use crate::meta::UsageDelta;
 use crate::meta::keys;
 use crate::meta::keys::trash::TrashFlags;
+use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::s3::versioning::Versioning;
@@ -38,6 +39,7 @@ use crate::store::objects::object::PendingObject;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::receipts::Receipt;
 use crate::store::sharing::GrantHeir;
+use crate::store::sharing::is_folder;
 use crate::store::trash::Trash;
 use crate::store::trash::entries::BY_SERVER;
 use crate::store::trash::key_history::is_temporary;
@@ -167,13 +169,17 @@ impl<'a> KeyChange<'a> {
         for row in transition.old_rows().filter(|row| !transition.writes(row)) {
             self.rows().delete(row.clone());
         }
-        let ends_save = self.cause.origin().is_some() && self.change_key(&transition).await?;
-        let VersionTransition { removed, kept, mut added, .. } = transition;
+        let is_first = self.cause.origin().is_some();
+        let saved = if is_first { self.change_key(&transition).await? } else { None };
+        let (loses_grants, mut deletion) = (is_first && transition.loses_object(), None);
+        let VersionTransition { removed, kept, mut added, heir } = transition;
         // Old references go first, because a copy of an object onto itself references the same blobs again.
         for old in removed {
             let version = old.record.head.version;
             let removal = VersionTransition::removal_of(&added, &old.record, self.cause);
-            self.remove_version(&old, removal, self.entry_for(removal).filter(|_| !ends_save)).await?;
+            let kind = self.entry_for(removal).filter(|_| saved.is_none());
+            deletion =
+                self.remove_version(&old, removal, kind).await?.filter(|id| id.kind == TrashKind::Deleted);
             self.rows().expect(Expect::Revision(old.row, old.revision));
             // The entry of the replaced version shows the time.
             for new in added.iter_mut().filter(|new| new.version.object.head.version.is_same(version)) {
@@ -183,6 +189,13 @@ impl<'a> KeyChange<'a> {
                     new.provenance = Provenance::Dated;
                 }
             }
+        }
+        if loses_grants {
+            let (store, key) = (self.store, self.key);
+            let heir = heir.map(GrantHeir::Renamed).or(saved.as_deref().map(GrantHeir::Saved));
+            // What a restore removes must not return with its grants, which can be those of an intruder.
+            let deletion = deletion.filter(|_| matches!(self.cause, Cause::Request(_)));
+            store.sharing().follow(self.rows(), key, heir, deletion).await?;
         }
         for KeptVersion { old, row, new } in kept {
             match new {
@@ -236,9 +249,9 @@ impl<'a> KeyChange<'a> {
         }
     }
 
-    /// Adds the effects on the key as a whole. Returns `true` if the change deletes the backup file of a save, whose content the
-    /// trash keeps as a version of the saved file.
-    async fn change_key(&mut self, transition: &VersionTransition<'_>) -> Result<bool, Error> {
+    /// Adds the effects on the key as a whole. If the change deletes the backup file of a save, it returns the key of the saved
+    /// file, among whose versions the trash keeps the content.
+    async fn change_key(&mut self, transition: &VersionTransition<'_>) -> Result<Option<String>, Error> {
         let (store, key) = (self.store, self.key);
         folder_marks::touch(self.rows(), key);
         // The futures of the rules for homes would enlarge that of every request.
@@ -251,30 +264,41 @@ impl<'a> KeyChange<'a> {
         let may_be_save =
             (is_new || from.is_some()) && transition.gains_object() && folder_marks::has_marks(key.bucket());
         if may_be_save && self.author() != Some(Author::Visitor) {
-            Box::pin(store.sharing().return_from_backup(self.rows(), (key.bucket, key.key.as_str()), from))
-                .await?;
+            Box::pin(self.return_grants(transition)).await?;
         }
         let (loses_object, mut saved) = (transition.loses_object(), None);
-        if loses_object {
-            let is_deletion = matches!(self.cause, Cause::Request(_)) && !self.cause.is_rename();
-            if is_deletion && self.keeps_files() && may_be_backup(key.key.as_str()) {
-                saved = Box::pin(store.trash().finish_save(self.rows(), key)).await?;
-            }
-            let heir = transition.heir.map(GrantHeir::Renamed).or(saved.as_deref().map(GrantHeir::Saved));
-            store.sharing().follow(self.rows(), key, heir).await?;
+        let is_deletion = loses_object && matches!(self.cause, Cause::Request(_)) && !self.cause.is_rename();
+        if is_deletion && self.keeps_files() && may_be_backup(key.key.as_str()) {
+            saved = Box::pin(store.trash().finish_save(self.rows(), key)).await?;
         }
         if !(loses_object && key.versioning == Versioning::Never) {
             store.outbox().schedule_lifecycle_task(self.rows(), key)?;
         }
-        Ok(saved.is_some())
+        Ok(saved)
     }
 
+    /// Gives a new object the links and shares that its key has lost in an earlier step of a save.
+    async fn return_grants(&mut self, transition: &VersionTransition<'_>) -> Result<(), Error> {
+        let (sharing, key, from) = (self.store.sharing(), self.key, transition.renamed_from());
+        let path = (key.bucket, key.key.as_str());
+        if sharing.return_from_backup(self.rows(), path, from).await? {
+            return Ok(());
+        }
+        match (from.filter(|from| is_temporary(from) && !is_folder(from)), transition.added.first()) {
+            (Some(from), Some(new)) => {
+                sharing.resume_after_save(self.rows(), path, (from, new.version.object.head.modified)).await
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the id of the entry that the trash gets.
     async fn remove_version(
         &mut self,
         Object { row, record, .. }: &Object,
         removal: Removal,
         kind: Option<TrashKind>,
-    ) -> Result<(), Error> {
+    ) -> Result<Option<TrashId>, Error> {
         let (store, key) = (self.store, self.key);
         let owner = || key.owner(record.head.version);
         self.rows().count(key.bucket, UsageDelta::new(-1, -(record.head.size as i64)));
@@ -284,9 +308,9 @@ impl<'a> KeyChange<'a> {
         let is_withdrawn = removal == Removal::Deleted
             && key.versioning != Versioning::Never
             && folder_marks::has_marks(key.bucket());
-        self.release(record, kind, if is_withdrawn { TrashFlags::WITHDRAWN } else { TrashFlags::empty() })
-            .await?;
-        let Some(origin) = self.cause.origin() else { return Ok(()) };
+        let flags = if is_withdrawn { TrashFlags::WITHDRAWN } else { TrashFlags::empty() };
+        let entry = self.release(record, kind, flags).await?;
+        let Some(origin) = self.cause.origin() else { return Ok(entry) };
         if store.audit().audits_deletes() {
             let version = record.head.version;
             self.attempt.deleted.extend(match removal {
@@ -301,16 +325,17 @@ impl<'a> KeyChange<'a> {
             store.outbox().replicate_delete(self.rows(), key, origin, record)?;
             store.outbox().record_event(self.rows(), key, (ObjectChange::Removed, origin), record)?;
         }
-        Ok(())
+        Ok(entry)
     }
 
     /// Gives the content of a removed version to an entry of this kind and with these flags in the trash, or to the jobs that delete it.
+    /// Returns the id of the entry.
     async fn release(
         &mut self,
         version: &records::Object,
         kind: Option<TrashKind>,
         flags: TrashFlags,
-    ) -> Result<(), Error> {
+    ) -> Result<Option<TrashId>, Error> {
         let (objects, key, (trash, least)) = (self.store.objects(), self.key, self.trash_for(version));
         if let Some(entry) = kind.zip(trash.keep_of(key.bucket())?.max(least)) {
             // In all other cases, the next version or the entry of the new key names the author.
@@ -318,7 +343,8 @@ impl<'a> KeyChange<'a> {
             let actor = self.author().filter(|_| needs_actor);
             // Its future would enlarge that of every request.
             return Box::pin(trash.with_flags(flags).keep_version(self.rows(), key, version, entry, actor))
-                .await;
+                .await
+                .map(Some);
         }
         let has_files =
             objects.release_content(self.rows(), || key.owner(version.head.version), version).await?;
@@ -326,7 +352,7 @@ impl<'a> KeyChange<'a> {
         if has_files && !matches!(self.cause, Cause::Copy(_)) {
             objects.release_archived(self.rows(), version);
         }
-        Ok(())
+        Ok(None)
     }
 
     /// Returns the trash for a change that this store is the first to make.

@@ -61,7 +61,7 @@ impl std::fmt::Display for KeySelection<'_> {
 }
 
 impl Trash<'_> {
-    /// Gives the content of a version that a transaction removes to a new entry.
+    /// Gives the content of a version that a transaction removes to a new entry, and returns its id.
     pub(in crate::store) async fn keep_version(
         self,
         transaction: &mut Transaction,
@@ -69,14 +69,14 @@ impl Trash<'_> {
         object: &records::Object,
         (kind, keep): (TrashKind, Duration),
         actor: Option<Author>,
-    ) -> Result<(), Error> {
+    ) -> Result<TrashId, Error> {
         let signed = actor.map(|actor| with_actor(object.clone(), Some(&actor)));
-        let entry = self.add(transaction, versioned_key, (kind, keep), signed.as_ref().unwrap_or(object));
+        let name = self.add(transaction, versioned_key, (kind, keep), signed.as_ref().unwrap_or(object));
         for blob in self.store.objects().referenced_blobs(object).await? {
             transaction.delete(keys::blobref(blob, &versioned_key.owner(object.head.version)));
-            transaction.put_empty(keys::blobref(blob, &entry));
+            transaction.put_empty(keys::blobref(blob, &name.entry()));
         }
-        Ok(())
+        Ok(name.id)
     }
 
     /// Keeps the tags, the ACL and the locks of a version, if a transaction changes them. `least` is a time for which
@@ -181,7 +181,7 @@ impl Trash<'_> {
         versioned_key: &VersionedKey<'_>,
         (kind, keep): (TrashKind, Duration),
         object: &records::Object,
-    ) -> RowKey {
+    ) -> TrashKey {
         let (bucket, mut id) = (versioned_key.bucket(), self.new_id(kind));
         if has_marks(bucket) {
             id.flags |= TrashFlags::CHARGED;
@@ -197,7 +197,8 @@ impl Trash<'_> {
             &name,
             marked.as_ref().unwrap_or(object),
             &TrashExpiry { bucket: bucket.name.clone(), expires: id.at.plus(keep) },
-        )
+        );
+        name
     }
 
     /// Returns up to `limit` entries of the keys that begin with `prefix`, by key and then oldest first.

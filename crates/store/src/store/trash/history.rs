@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::collections::VecDeque;
 
 use super::key_history::FileAt;
+use super::key_history::is_same_write;
 use super::key_history::is_temporary;
 use super::pages::PAGE;
 use super::versioned::join_pages;
@@ -19,6 +20,7 @@ use crate::meta::keys::trash::TrashKind;
 use crate::meta::records::TrashExpiry;
 use crate::store::Bucket;
 use crate::store::Error;
+use crate::store::Object;
 use crate::store::sharing::is_folder;
 use crate::store::trash::Trash;
 use crate::store::trash::entries::TrashEntry;
@@ -164,7 +166,7 @@ impl Trash<'_> {
         than: Timestamp,
     ) -> Result<bool, Error> {
         let marker = self.store.objects().read_row(keys::current(bucket, folder)).await?;
-        let is_newer = match marker {
+        let is_newer = match &marker {
             Some(marker) => marker.record.head.modified > than,
             // Only its links show since when a folder without a marker exists.
             None => {
@@ -172,7 +174,13 @@ impl Trash<'_> {
                 !self.store.sharing().links_since(bucket, folder, later).await?.is_empty()
             }
         };
-        Ok(is_newer || self.has_changed_hands(bucket, folder, than).await?)
+        let entries = self.entries_after(bucket, folder, than).await?;
+        let is_undone = |index: usize| {
+            let is_current = |marker: &Object| is_same_write(&marker.record, &entries[index].version.record);
+            marker.as_ref().is_some_and(is_current)
+                && entries.get(index + 1).is_some_and(TrashEntry::is_restore)
+        };
+        Ok(is_newer || changes_hands(&entries, is_undone))
     }
 
     /// Returns whether a key has had another file or folder after a time: by a rename, or by a deletion.
@@ -182,18 +190,33 @@ impl Trash<'_> {
         key: &str,
         after: Timestamp,
     ) -> Result<bool, Error> {
-        let is_other = |entry: &TrashEntry| {
-            matches!(entry.name.id.kind, TrashKind::Renamed | TrashKind::Deleted)
-                || is_folder(key) && entry.is_removal()
-        };
-        let mut entries = self.last_entries(bucket, key).await?;
-        entries.retain(|entry| entry.name.id.at > after);
-        let is_save = |index: usize, from: &str| {
-            is_temporary(from) && index > 0 && entries[index - 1].name.id.kind == TrashKind::Removed
-        };
-        let has_arrived = (0..entries.len())
-            .any(|index| entries[index].renamed_from().is_some_and(|from| !is_save(index, from)));
-        // So many entries may have pushed out that of a rename.
-        Ok(entries.len() >= PAGE || has_arrived || entries.iter().any(is_other))
+        Ok(changes_hands(&self.entries_after(bucket, key, after).await?, |_| false))
     }
+
+    async fn entries_after(
+        self,
+        bucket: BucketId,
+        key: &str,
+        time: Timestamp,
+    ) -> Result<Vec<TrashEntry>, Error> {
+        let mut entries = self.last_entries(bucket, key).await?;
+        entries.retain(|entry| entry.name.id.at > time);
+        Ok(entries)
+    }
+}
+
+/// Returns whether the entries of a key show a rename, or a deletion that is not undone.
+fn changes_hands(entries: &[TrashEntry], is_undone: impl Fn(usize) -> bool) -> bool {
+    let is_other = |(index, entry): (usize, &TrashEntry)| match entry.name.id.kind {
+        TrashKind::Renamed => true,
+        TrashKind::Deleted => !is_undone(index),
+        _ => is_folder(&entry.name.key) && entry.is_removal(),
+    };
+    let is_save = |index: usize, from: &str| {
+        is_temporary(from) && index > 0 && entries[index - 1].name.id.kind == TrashKind::Removed
+    };
+    let has_arrived = (0..entries.len())
+        .any(|index| entries[index].renamed_from().is_some_and(|from| !is_save(index, from)));
+    // So many entries may have pushed out that of a rename.
+    entries.len() >= PAGE || has_arrived || entries.iter().enumerate().any(is_other)
 }

@@ -5,7 +5,7 @@
 //! `same_content` finds what an erasure has left under other keys, and `erasures` has it removed from packs. `recovery::restore` reads the log.
 //!
 //! In a home or team folder, the log is also the history of the files: `pages` reads it, `key_history` finds them in it, `history` shows them to
-//! people, `saves` keeps a file whole through a save, and `budgets` and `thinning` bound the size. `versioned` adds the versions of a bucket that has them.
+//! people, `saves` keeps a file whole through a save, `returns` recognises it after a restore, and `budgets` and `thinning` bound the size. `versioned` adds the versions of a bucket that has them.
 //! `activity` tells who has made the changes.
 //!
 //! Invariants:
@@ -25,7 +25,8 @@ pub(crate) mod expiry;
 mod history;
 pub mod key_history;
 pub mod pages;
-pub mod same_content;
+pub mod returns;
+mod same_content;
 pub(in crate::store) mod saves;
 mod thinning;
 pub(crate) mod undo;

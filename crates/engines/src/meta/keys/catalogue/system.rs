@@ -70,6 +70,7 @@ system_rows! {
     ErasedBlob          "trash/erased/"            ErasedAt          Deployment   Nothing Local   Local   Merged  Stays  No    [];
     TrashDefault        "trash/default"            TrashSince        Deployment   Nothing Copied  Copied  Local   Stays  No    [];
     TrashTotal          "trash/total"              TrashSize         Deployment   Nothing Copied  Copied  Rebuilt Stays  No    [];
+    SuspendedPath       "suspended-path/"          SharedPath        Deployment   Nothing Copied  Copied  Copied  Stays  No    ["share/*/" "identity:ShareLink" "version:trash"];
     FileTask            "file-task/"               FileTask          Deployment   Nothing Local   Local   Local   Stays  No    [];
     FileLocks           "file-locks/"              DriveLocks        Bucket       Nothing Local   Local   Local   Stays  No    [];
     FolderMoved         "sync/moved/"              Empty             Deployment   Nothing Local   Local   Local   Stays  No    [];

@@ -1,0 +1,282 @@
+//! The links and shares of a deleted file return with it from the bin, unless they were revoked or would show other files.
+
+use std::time::Duration;
+
+use serde_json::Value;
+use serde_json::json;
+
+use super::Server;
+use super::file_history::moment;
+use super::files::Person;
+use super::files::column;
+use super::sharing::root;
+use crate::iam::IamContext;
+use crate::iam::Name;
+use crate::iam::handover;
+use crate::recovery::Recovery as _;
+use crate::sys::timer::TestClock;
+
+/// A file or folder of Ada that is shared with Bob, and by a link.
+struct Shared<'a> {
+    ada: Person<'a>,
+    bob: Person<'a>,
+    path: &'static str,
+    share: Value,
+    link: Value,
+}
+
+impl<'a> Shared<'a> {
+    async fn new(server: &'a Server) -> Self {
+        let (ada, bob) = (server.registered("ada", 1 << 20).await, server.registered("bob", 1000).await);
+        ada.put(&["d/e/file", "d/other"]).await;
+        Self { ada, bob, path: "", share: Value::Null, link: Value::Null }
+    }
+
+    async fn at(mut self, path: &'static str) -> Self {
+        let (ada, link) = (&self.ada, json!({ "bucket": self.ada.home, "key": path, "access": "read" }));
+        moment(ada.server).await;
+        self.share = ada.call("PUT", "shares", json!({ "key": path, "name": "bob", "access": "read" })).await;
+        (self.link, self.path) = (ada.server.share(&ada.caller, link).await, path);
+        self
+    }
+
+    async fn task(&self, kind: &str, path: &str) {
+        moment(self.ada.server).await;
+        self.ada.call("POST", kind, json!({ "keys": [path] })).await;
+        moment(self.ada.server).await;
+    }
+
+    /// Returns whether the share and the link give access.
+    async fn works(&self) -> [bool; 2] {
+        let (read, visit) = (
+            self.bob.s3("GET", (&self.ada.home, "d/e/file"), "").await.0,
+            self.ada.server.visit(&self.link).await,
+        );
+        assert!(read != 404 && (visit.0 == 404 || visit.1["key"] == self.path), "{read} {visit:?}");
+        [read == 200, visit.0 == 200]
+    }
+
+    /// Returns the shares and the links that an administrator sees.
+    async fn listed(&self) -> [Value; 2] {
+        let (server, all) =
+            (self.ada.server, json!({ "bucket": self.ada.home, "key": "", "recursive": true }));
+        [
+            server.api(Some(&root()), "POST", "files/shares", &all).await.1["shares"].clone(),
+            server.api(Some(&root()), "GET", "share-links-of-all", &Value::Null).await.1["links"].clone(),
+        ]
+    }
+}
+
+#[actix_rt::test]
+async fn an_undo_brings_back_the_grants_of_a_file_and_of_all_in_a_folder() {
+    for (path, deleted) in [("d/e/file", "d/e/file"), ("d/e/file", "d/"), ("d/e/", "d/"), ("d/", "d/")] {
+        let server = Server::new();
+        let shared = Shared::new(&server).await.at(path).await;
+        for _ in 0..2 {
+            shared.task("delete", deleted).await;
+            assert_eq!(shared.works().await, [false; 2], "{path} {deleted}");
+            assert_eq!(shared.bob.call("GET", "places", json!({})).await["shared"], json!([]));
+            let own = server.api(Some(&shared.ada.caller), "GET", "share-links", &Value::Null).await;
+            assert_eq!(own.1["links"], json!([]));
+            shared.task("restore", deleted).await;
+            assert_eq!(shared.works().await, [true; 2], "{path} {deleted}");
+        }
+    }
+}
+
+#[actix_rt::test]
+async fn another_file_with_the_name_gets_no_grant_although_it_is_restored() {
+    let server = Server::new();
+    let shared = Shared::new(&server).await.at("d/e/file").await;
+    shared.ada.remove("d/e/file").await;
+    shared.ada.save("d/e/file", 1).await;
+    assert_eq!(shared.works().await, [false; 2]);
+    shared.task("delete", "d/e/file").await;
+    shared.task("restore", "d/e/file").await;
+    assert_eq!(shared.works().await, [false; 2]);
+}
+
+#[actix_rt::test]
+async fn the_grants_of_a_folder_end_if_it_returns_with_a_file_that_they_have_not_shown() {
+    for arrival in ["before the share", "written", "written and deleted", "renamed", "renamed and deleted"] {
+        let server = Server::new();
+        let shared = Shared::new(&server).await;
+        shared.ada.put(&["old"]).await;
+        if arrival == "before the share" {
+            shared.ada.remove("d/other").await;
+        }
+        let shared = shared.at("d/").await;
+        shared.task("delete", "d/").await;
+        if arrival.starts_with("written") {
+            shared.ada.put(&["d/new"]).await;
+        } else if arrival.starts_with("renamed") {
+            let uri = format!("/{}/d/new?renameObject", shared.ada.home);
+            assert_eq!(server.send("PUT", &uri, &[("x-amz-rename-source", "old")], b"").await.status, 200);
+        }
+        if arrival.ends_with("deleted") {
+            shared.ada.remove("d/new").await;
+        }
+        shared.task("restore", "d/").await;
+        assert_eq!(shared.works().await, [false; 2], "{arrival}");
+        assert_eq!(shared.listed().await, [json!([]), json!([])], "{arrival}");
+    }
+}
+
+#[actix_rt::test]
+async fn a_folder_that_has_returned_takes_its_own_deleted_files_but_no_others() {
+    let server = Server::new();
+    let shared = Shared::new(&server).await.at("d/").await;
+    shared.task("delete", "d/other").await;
+    shared.task("delete", "d/").await;
+    shared.ada.put(&["d/e/private"]).await;
+    shared.ada.remove("d/e/private").await;
+    let (store, home) = (&server.fixture.store, &shared.ada.home);
+    let home = store.buckets().get_by_name(home).await.unwrap().unwrap();
+    let (trash, id) = (store.trash(), home.record.id);
+    let marker = trash.last_removed(id, "d/").await.unwrap().unwrap();
+    Box::pin(store.restores().restore_entry(&home, &marker.name)).await.unwrap();
+    shared.ada.call("PUT", "shares", json!({ "key": "d/", "name": "bob", "access": "read" })).await;
+    assert_eq!(shared.ada.try_call("POST", "restore", json!({ "keys": ["d/e/private"] })).await.0, 400);
+    shared.task("restore", "d/other").await;
+    shared.task("restore", "d/e/file").await;
+}
+
+#[actix_rt::test]
+async fn the_grants_on_what_a_restore_removes_or_undoes_end() {
+    for is_deleted_first in [false, true] {
+        let server = Server::new();
+        let shared = Shared::new(&server).await;
+        let before = moment(&server).await;
+        let shared = shared.at("d/").await;
+        if is_deleted_first {
+            shared.task("delete", "d/").await;
+        }
+        shared.ada.restore_to(before).await.unwrap();
+        assert_eq!(shared.listed().await, [json!([]), json!([])], "{is_deleted_first}");
+    }
+}
+
+#[actix_rt::test]
+async fn suspended_grants_end_with_their_bucket() {
+    let server = Server::new();
+    let shared = Shared::new(&server).await.at("d/").await;
+    shared.task("delete", "d/").await;
+    assert_eq!(server.send("DELETE", &format!("/{}", shared.ada.home), &[], b"").await.status, 204);
+    let links = server.api(Some(&root()), "GET", "share-links-of-all", &Value::Null).await;
+    assert_eq!(links.1["links"], json!([]));
+}
+
+#[actix_rt::test]
+async fn a_suspended_grant_is_listed_and_stays_revoked() {
+    for revocation in ["each", "compromise", "block"] {
+        let server = Server::new();
+        let shared = Shared::new(&server).await.at("d/e/").await;
+        shared.task("delete", "d/").await;
+        let [shares, links] = shared.listed().await;
+        assert_eq!([column(&shares, "key"), column(&links, "key")], [["d/e/"]; 2]);
+        assert_eq!([column(&shares, "ended"), column(&links, "revoked")], [[true]; 2]);
+        match revocation {
+            "each" => {
+                shared.ada.call("DELETE", "shares", json!({ "key": "d/e/", "id": shared.share["id"] })).await;
+                let link = format!("share-links/{}", shared.link["id"].as_str().unwrap());
+                assert_eq!(server.api(Some(&shared.ada.caller), "DELETE", &link, &Value::Null).await.0, 200);
+            }
+            "block" => drop(shared.bob.call("PUT", "blocked", json!({ "name": "ada" })).await),
+            _ => server.end_compromise("ada").await,
+        }
+        let left = shared.listed().await.map(|list| list.as_array().unwrap().len());
+        assert_eq!(left, [0, usize::from(revocation == "block")], "{revocation}");
+        if revocation != "compromise" {
+            shared.task("restore", "d/").await;
+            assert_eq!(shared.works().await, [false, revocation == "block"]);
+        }
+    }
+}
+
+#[actix_rt::test]
+async fn the_restore_of_an_operator_resumes_nothing_and_neither_does_a_later_undo() {
+    let server = Server::new();
+    let shared = Shared::new(&server).await.at("d/e/file").await;
+    let before = moment(&server).await;
+    shared.task("delete", "d/e/file").await;
+    shared.ada.restore_to(before).await.unwrap();
+    for deleted in ["d/other", "d/"] {
+        shared.task("delete", deleted).await;
+        shared.task("restore", "d/").await;
+        assert_eq!(shared.works().await, [false; 2], "{deleted}");
+    }
+}
+
+#[actix_rt::test]
+async fn a_suspended_share_goes_to_the_heir_of_its_home() {
+    let server = Server::new();
+    let (shared, eve) = (Shared::new(&server).await.at("d/").await, server.registered("eve", 1000).await);
+    shared.task("delete", "d/").await;
+    let operator = server.service.operator("HandOver", None);
+    let call = IamContext::new(server.service.iam(), &operator, handover::ACTION).unwrap();
+    let [from, to] = ["ada", "eve"].map(|name| Name::new(name, Name::SHORT).unwrap());
+    Box::pin(handover::hand_over(&call, &from, &to)).await.unwrap();
+    eve.call("POST", "restore", json!({ "bucket": shared.ada.home, "keys": ["d/"] })).await;
+    assert_eq!(shared.works().await, [true, false]);
+}
+
+#[actix_rt::test]
+async fn a_save_that_deletes_the_old_file_keeps_the_grants_but_a_later_upload_gets_none() {
+    for is_save in [true, false] {
+        let server = Server::new();
+        let shared = Shared::new(&server).await.at("d/e/file").await;
+        shared.ada.save("d/e/file.part", 1).await;
+        shared.task("delete", "d/e/file").await;
+        if !is_save {
+            shared.ada.save("d/e/file.part", 2).await;
+        }
+        let to = json!({ "bucket": shared.ada.home, "folder": "d/e/" });
+        shared.ada.call("POST", "move", json!({ "keys": ["d/e/file.part"], "to": to, "name": "file" })).await;
+        assert_eq!(shared.works().await, [is_save; 2]);
+    }
+}
+
+#[actix_rt::test]
+async fn suspended_shares_make_room_for_new_ones() {
+    let server = Server::new();
+    let ada = Shared::new(&server).await.ada;
+    // The room of a recipient takes 32 such keys.
+    for number in 0..40 {
+        let key = format!("{number}{}", "$".repeat(1000));
+        ada.put(&[&key]).await;
+        ada.call("PUT", "shares", json!({ "key": key, "name": "bob", "access": "read" })).await;
+        ada.remove(&key).await;
+    }
+    let shares = ada.call("POST", "shares", json!({ "key": "", "recursive": true })).await;
+    assert!((1..32).contains(&column(&shares["shares"], "key").len()), "{shares}");
+}
+
+#[actix_rt::test]
+async fn suspended_links_make_room_for_new_ones() {
+    let server = Server::new();
+    let ada = Shared::new(&server).await.ada;
+    let link = |key: &str| json!({ "bucket": ada.home, "key": key, "access": "read" });
+    for _ in 0..1000 {
+        server.share(&ada.caller, link("d/other")).await;
+    }
+    assert_eq!(server.api(Some(&ada.caller), "POST", "share-links", &link("d/e/file")).await.0, 409);
+    ada.remove("d/other").await;
+    server.share(&ada.caller, link("d/e/file")).await;
+}
+
+#[actix_rt::test]
+async fn the_grants_of_a_file_that_is_deleted_for_good_expire() {
+    let Some(clock) = TestClock::take() else { return };
+    let server = Server::new();
+    let (ada, _) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    for key in ["kept", "purged"] {
+        ada.put(&[key]).await;
+        ada.call("PUT", "shares", json!({ "key": key, "name": "bob", "access": "read" })).await;
+        ada.remove(key).await;
+    }
+    ada.call("POST", "purge", json!({ "keys": ["purged"] })).await;
+    clock.advance(Duration::from_secs(61));
+    assert_eq!(server.fixture.store.sharing().expire_suspended(None).await.unwrap(), None);
+    let shares = ada.call("POST", "shares", json!({ "key": "", "recursive": true })).await;
+    assert_eq!(column(&shares["shares"], "key"), ["kept"]);
+}

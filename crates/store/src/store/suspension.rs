@@ -1,0 +1,168 @@
+//! The links and shares of deleted files in homes and team folders. They are suspended with the entry of the trash
+//! ([`suspended`]), and resume when people restore the file or a program completes its save.
+//!
+//! Invariants:
+//! - A grant resumes only for the content that was deleted, and in a folder only if it has shown every file that is there.
+//! - The restores of an operator resume no grant, because they also undo the work of intruders.
+
+use std::time::Duration;
+
+use super::Error;
+use super::sharing::GrantHeir;
+use super::sharing::SharedPaths;
+use super::sharing::is_folder;
+use super::trash::key_history::SAVE_TIME;
+use crate::base::BucketId;
+use crate::base::Timestamp;
+use crate::meta::Expect;
+use crate::meta::RowKey;
+use crate::meta::Transaction;
+use crate::meta::keys;
+use crate::meta::keys::SystemRow;
+use crate::meta::keys::suspended;
+use crate::meta::keys::trash::TrashKey;
+use crate::meta::records;
+use crate::meta::records::Empty;
+use crate::meta::records::SharedPath;
+use crate::s3::versioning::Versioning;
+
+/// Lists that are read at once. An expiry reads a history for each.
+const PAGE: usize = 100;
+
+/// Age from which a list can expire. With several databases, it can become visible a moment before its entry.
+const AGE_MIN: Duration = Duration::from_secs(60);
+
+fn suspended_key(entry: &TrashKey) -> String {
+    suspended::key(&entry.key, entry.id)
+}
+
+impl SharedPaths<'_> {
+    /// Returns the keys with links or shares that begin with `prefix`, and then those of the suspended ones.
+    pub async fn all_keys(self, bucket: BucketId, prefix: &str) -> Result<Vec<String>, Error> {
+        let mut keys = self.keys(bucket, prefix).await?;
+        keys.extend(self.suspensions(bucket, prefix).await?.iter().map(suspended_key));
+        Ok(keys)
+    }
+
+    /// Returns the entries with suspended grants whose keys begin with `prefix`.
+    async fn suspensions(self, bucket: BucketId, prefix: &str) -> Result<Vec<TrashKey>, Error> {
+        let (mut entries, mut after) = (Vec::new(), None);
+        loop {
+            let rows =
+                self.store.metadata.scan::<Empty>(suspended::lists(bucket, prefix), after, PAGE).await?;
+            let found = rows.iter().filter_map(|(row, _)| suspended::entry_in(row));
+            entries.extend(found.filter(|entry| entry.key.starts_with(prefix)));
+            after = rows.get(PAGE - 1).map(|(row, _)| row.clone());
+            if after.is_none() {
+                return Ok(entries);
+            }
+        }
+    }
+
+    /// Ends the grants that were suspended with these entries of a bucket.
+    pub(crate) async fn end_suspended(
+        self,
+        bucket: BucketId,
+        ends: impl Fn(&TrashKey) -> bool,
+    ) -> Result<(), Error> {
+        for entry in self.suspensions(bucket, "").await?.iter().filter(|entry| ends(entry)) {
+            self.follow_path(bucket, &suspended_key(entry), None).await?;
+        }
+        Ok(())
+    }
+
+    /// Ends the links and shares of a folder and of its subfolders before a task deletes them. Those that the deletion of a marker
+    /// will suspend stay until then.
+    pub(super) async fn end_before_deletion(
+        self,
+        bucket: &records::Bucket,
+        folder: &str,
+    ) -> Result<(), Error> {
+        let suspends = super::folder_marks::has_marks(bucket) && bucket.versioning()? == Versioning::Never;
+        for key in self.keys(bucket.id, folder).await?.into_iter().filter(|key| is_folder(key)) {
+            if !suspends || self.store.objects().read_row(keys::current(bucket.id, &key)).await?.is_none() {
+                self.follow_path(bucket.id, &key, None).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Resumes the links and shares of a file, or of all in a folder, after a task that began at `started` has restored them.
+    pub(super) async fn resume(self, bucket: BucketId, path: &str, started: Timestamp) -> Result<(), Error> {
+        for entry in self.suspensions(bucket, path).await? {
+            if is_folder(path) || entry.key == path {
+                self.resume_one(&entry, started).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn resume_one(self, entry: &TrashKey, started: Timestamp) -> Result<(), Error> {
+        let (from, mut retry) = (suspended_key(entry), self.store.commit_retry(&entry.key));
+        loop {
+            retry.next_attempt().await?;
+            let Some(object) = self.store.trash().restored_object(entry, started).await? else {
+                return Ok(());
+            };
+            if is_folder(&entry.key) {
+                self.end_exposing(entry, &from).await?;
+            }
+            let mut transaction = Transaction::new();
+            transaction.expect(Expect::Revision(object.row, object.revision));
+            self.rebind(&mut transaction, (entry.bucket, &from), Some(GrantHeir::Resumed(&entry.key)))
+                .await?;
+            if self.store.try_commit(transaction).await? {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Ends those suspended grants of a restored folder that have not shown all its files.
+    async fn end_exposing(self, folder: &TrashKey, from: &str) -> Result<(), Error> {
+        let Some(complete) = self.store.trash().last_complete(folder).await? else {
+            return self.follow_path(folder.bucket, from, None).await;
+        };
+        let later = Timestamp::from_millis(complete.as_millis() + 1);
+        let has_moved = self.get(folder.bucket, from).await?.moves.iter().any(|last| last.at >= later);
+        self.end_since(folder.bucket, from, if has_moved { Timestamp::default() } else { later }).await
+    }
+
+    /// Resumes the links and shares of a key in the transaction that renames the temporary file `from` to it, if that completes a
+    /// save: a program has written the new content at `written`, and then deleted the old file.
+    pub(super) async fn resume_after_save(
+        self,
+        transaction: &mut Transaction,
+        (bucket, key): (BucketId, &str),
+        (from, written): (&str, Timestamp),
+    ) -> Result<(), Error> {
+        let is_of_save = |entry: &TrashKey| {
+            entry.key == key && written <= entry.id.at && self.store.now().distance(written) <= SAVE_TIME
+        };
+        let Some(entry) = self.suspensions(bucket, key).await?.into_iter().rfind(is_of_save) else {
+            return Ok(());
+        };
+        // One transaction can change the list of a key only once, and the rename brings that of the temporary file.
+        if self.store.trash().is_last(&entry).await? && self.get(bucket, from).await? == SharedPath::default()
+        {
+            self.rebind(transaction, (bucket, &suspended_key(&entry)), Some(GrantHeir::Resumed(key))).await?;
+        }
+        Ok(())
+    }
+
+    /// Ends the grants that can no longer resume, among a page of lists. Returns the row after which the next call continues.
+    pub async fn expire_suspended(self, after: Option<RowKey>) -> Result<Option<RowKey>, Error> {
+        let rows = self.store.metadata.scan::<Empty>(SystemRow::SuspendedPath.row(), after, PAGE).await?;
+        // A standby gets these changes from its primary.
+        if rows.is_empty() || !self.store.role().current().await?.is_primary() {
+            return Ok(None);
+        }
+        for entry in rows.iter().filter_map(|(row, _)| suspended::entry_in(row)) {
+            if self.store.now().distance(entry.id.at) >= AGE_MIN
+                && !self.store.trash().is_visible(&entry).await?
+            {
+                self.follow_path(entry.bucket, &suspended_key(&entry), None).await?;
+            }
+        }
+        Ok(rows.get(PAGE - 1).map(|(row, _)| row.clone()))
+    }
+}
