@@ -38,10 +38,10 @@ def _start_recode(trial: Trial, parity: int) -> None:
     trial.command("job", "start", "recode")
 
 
-def _unconverted(trial: Trial, objects: list[tuple[str, int, str]]) -> int:
-    """Returns the number of blobs of these objects that do not have exactly the files of the present settings."""
-    return sum(not (blob.is_whole(trial.replicas) and blob.has_width(len(trial.volumes), trial.parity))
-               for blob in census.survey(trial.volumes, objects))
+def _unconverted(trial: Trial, objects: list[tuple[str, int, str]]) -> list[census.Blob]:
+    """Returns the blobs of these objects that do not have exactly the files of the present settings."""
+    return [blob for blob in census.survey(trial.volumes, objects)
+            if not (blob.is_whole(trial.replicas) and blob.has_width(len(trial.volumes), trial.parity))]
 
 
 def _finish_recode(trial: Trial) -> None:
@@ -52,7 +52,8 @@ def _finish_recode(trial: Trial) -> None:
             trial.until(f"the recoding to parity {trial.parity}", 180 if trial.short else 900, every=0.3,
                         probe=lambda: not _unconverted(trial, base) and trial.admin("GET", "jobs/recode")["state"] == "idle")
     except AssertionError as reason:
-        raise AssertionError(f"{reason}: {trial.census().short()}; {trial.admin('GET', 'jobs/recode')}") from reason
+        job, left = trial.admin("GET", "jobs/recode"), _unconverted(trial, base)[:3]
+        raise AssertionError(f"{reason}: {trial.census().short()}; {job}; left: {left}") from reason
     trial.until_repaired()
     taken = census.take(trial.volumes, trial.load.inspect(), trial.inline_limit)
     trial.outcome.figure(f"parity {trial.parity}: {taken.short()}")

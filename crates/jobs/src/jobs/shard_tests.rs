@@ -147,6 +147,23 @@ async fn blobs_with_a_lower_parity_are_reported_before_the_first_census_ends() {
 }
 
 #[tokio::test]
+async fn a_recoding_does_not_settle_for_a_narrower_code_if_a_volume_refuses_its_shard() {
+    let fixture = Fixture::new(6, 3);
+    let bucket = fixture.bucket("bucket").await;
+    fixture.put(&bucket, "key", &body(1, LONG)).await;
+    let (files, fixture) = (fixture.part_files(), fixture.reopen().coded(2));
+    let (holder, name, path) = &files[0];
+    let other = (0..6).find(|number| files.iter().all(|(holder, ..)| holder != number)).unwrap();
+    let directory = path.parent().unwrap().strip_prefix(fixture.volumes[*holder].root()).unwrap();
+    let directory = fixture.volumes[other].root().join(directory);
+    std::fs::remove_dir(&directory).and_then(|()| std::fs::write(&directory, "")).unwrap();
+    assert!(fixture.store.maintenance().recode_blob(name.blob, &Unthrottled).await.is_err());
+    std::fs::remove_file(&directory).and_then(|()| std::fs::create_dir(&directory)).unwrap();
+    assert_eq!(fixture.widths(), [(1, 3)]);
+    assert!(fixture.get(&bucket, "key").await.unwrap() == body(1, LONG));
+}
+
+#[tokio::test]
 async fn a_recoding_of_all_blobs_passes_a_locked_one_to_the_queue() {
     let (fixture, _) = with_one_blob(6).await;
     let (blob, fixture) = (fixture.part_files()[0].1.blob, fixture.reopen());

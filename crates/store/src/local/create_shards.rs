@@ -17,20 +17,34 @@ use crate::base::ErasureCode;
 use crate::local::NewBlob;
 use crate::sys::timer;
 use crate::sys::timer::timeout_at;
+use crate::volume::CELL_BLOCKS_MAX;
 use crate::volume::DiskOperation;
 use crate::volume::PartName;
 
-/// Creates all shards of a blob, each on another of the `usable` volumes. Returns `None` if there are too few volumes for two
-/// data shards. With fewer than `reserve_data_min`, the blob frees no space, and may not use the reserve.
+/// The codes that a caller accepts.
+#[derive(Clone, Copy)]
+pub(super) struct CodeLimits {
+    pub(super) cell_blocks_max: u8,
+    /// Least number of data shards.
+    pub(super) data_min: u8,
+    /// With fewer data shards, the blob frees no space, and may not use the reserve.
+    pub(super) reserve_data_min: u8,
+}
+
+impl CodeLimits {
+    pub(super) const ANY: Self = Self { cell_blocks_max: CELL_BLOCKS_MAX, data_min: 2, reserve_data_min: 2 };
+}
+
+/// Creates all shards of a blob, each on another of the `usable` volumes. Returns `None` if they are too few for the limits.
 pub(super) async fn create_shards(
     (pool, mut usable): (&VolumePool, Vec<&Arc<VolumeSlot>>),
     blob: BlobId,
     new: &NewBlob,
-    (cell_blocks_max, reserve_data_min): (u8, u8),
+    CodeLimits { cell_blocks_max, data_min, reserve_data_min }: CodeLimits,
 ) -> Option<(ErasureCode, Vec<CopyWrite>)> {
     let (mut last_code, mut files) = (None, Vec::new());
     loop {
-        let code = pool.code_for(new, usable.len(), cell_blocks_max).filter(|code| code.data >= 2)?;
+        let code = pool.code_for(new, usable.len(), cell_blocks_max).filter(|code| code.data >= data_min)?;
         let new = &NewBlob { may_use_reserve: new.may_use_reserve && code.data >= reserve_data_min, ..*new };
         if last_code.replace(code) != Some(code) {
             files = (0..code.width()).map(|_| None).collect();

@@ -12,6 +12,7 @@ use tokio::sync::Semaphore;
 
 use super::create::FileLength;
 use super::create::create;
+use super::create_shards::CodeLimits;
 use super::create_shards::create_shards;
 use super::files_at;
 use super::locations::BlobFiles;
@@ -203,7 +204,9 @@ impl LocalPartFiles {
         let now = timer::now();
         let usable =
             pool.slots.iter().filter(|slot| slot.may_write() && slot.lag().admit_write(now)).collect();
-        let (code, files) = create_shards((pool, usable), blob, new, (cell_blocks_max, 2)).await?;
+        let (code, files) =
+            create_shards((pool, usable), blob, new, CodeLimits { cell_blocks_max, ..CodeLimits::ANY })
+                .await?;
         Some(self.sink_of_shards(blob, (code, files), (pool.class, code.data < full.data), loan))
     }
 

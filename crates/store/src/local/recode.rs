@@ -15,6 +15,7 @@ use super::RepairRequest;
 use super::Sink;
 use super::VolumeMap;
 use super::copies::CopyState;
+use super::create_shards::CodeLimits;
 use super::create_shards::create_shards;
 use super::locations::BlobFiles;
 use super::open_blob::OpenBlob;
@@ -33,7 +34,6 @@ use crate::sys::failpoint::failpoint;
 use crate::sys::timer;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::BlockSums;
-use crate::volume::CELL_BLOCKS_MAX;
 use crate::volume::PartTail;
 use crate::volume::Tail;
 
@@ -158,9 +158,14 @@ impl LocalPartFiles {
         let usable = pool.slots.iter().filter(|slot| slot.may_write()).collect();
         let sink = match code {
             None => Some(self.create_copies(members, blob, new, false).await?),
-            Some(code) => create_shards((pool, usable), blob, new, (CELL_BLOCKS_MAX, code.data))
-                .await
-                .map(|created| self.sink_of_shards(blob, created, (pool.class, false), None)),
+            Some(code) => create_shards(
+                (pool, usable),
+                blob,
+                new,
+                CodeLimits { data_min: code.data, ..CodeLimits::ANY },
+            )
+            .await
+            .map(|created| self.sink_of_shards(blob, created, (pool.class, false), None)),
         };
         sink.filter(Sink::is_complete)
             .ok_or_else(|| Error::unavailable("too few volumes have room and accept a file"))

@@ -8,13 +8,13 @@ use crate::local::NewBlob;
 use crate::local::Sink;
 use crate::local::StoredLength;
 use crate::local::Written;
+use crate::local::create_shards::CodeLimits;
 use crate::local::create_shards::create_shards;
 use crate::resources::Error;
 use crate::resources::Throttle;
 use crate::sys::failpoint::failpoint;
 use crate::sys::timer;
 use crate::volume::BUFFER_BYTES;
-use crate::volume::CELL_BLOCKS_MAX;
 use crate::volume::PackContent;
 
 const fn new_pack(length: u64, class: Option<VolumeClass>, may_use_reserve: bool) -> NewBlob {
@@ -60,14 +60,8 @@ impl LocalPartFiles {
         let data_max = usable.len().saturating_sub(full.parity.into()).min(full.data.into()) as u8;
         let frees_space = |data: &u8| length * u64::from(data + full.parity) < freed_bytes * u64::from(*data);
         let data_min = (2..=data_max).find(frees_space);
-        match create_shards(
-            (pool, usable),
-            pack,
-            &new(data_min.is_some()),
-            (CELL_BLOCKS_MAX, data_min.unwrap_or(2)),
-        )
-        .await
-        {
+        let limits = CodeLimits { reserve_data_min: data_min.unwrap_or(2), ..CodeLimits::ANY };
+        match create_shards((pool, usable), pack, &new(data_min.is_some()), limits).await {
             Some((code, files)) => {
                 Ok(self.sink_of_shards(pack, (code, files), (pool.class, code.data < full.data), None))
             }
