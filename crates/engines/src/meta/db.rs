@@ -125,6 +125,20 @@ impl Setup {
         !self.keeps_logs
     }
 
+    /// Fails if the logs of a closed database have lost acknowledged writes.
+    fn check_logs(&self, path: &Path) -> Result<(), Error> {
+        wal::check_manifest(&RealDisk, path)?;
+        wal::check_ends(&RealDisk, path)?;
+        match wal::check(&RealDisk, path) {
+            // Relaxed writes reach the disk in any order, so gaps after a crash are expected.
+            Err(error) if self.durability == Durability::Relaxed => {
+                tracing::warn!(%error, "the metadata has lost writes, which relaxed durability accepts");
+                Ok(())
+            }
+            result => result,
+        }
+    }
+
     pub(super) fn write_options(&self) -> rocksdb::WriteOptions {
         let mut write = rocksdb::WriteOptions::default();
         write.set_sync(self.durability == Durability::Strict);
@@ -155,12 +169,7 @@ impl Database {
 
     /// Opens the database. Without room for the rows of its logs, they stay in memory.
     pub(super) fn open_with(path: &Path, slot: u64, setup: &Setup, has_room: bool) -> Result<Self, Error> {
-        wal::check_manifest(&RealDisk, path)?;
-        wal::check_ends(&RealDisk, path)?;
-        // Relaxed writes reach the disk in any order, so gaps after a crash are expected.
-        if setup.durability == Durability::Strict {
-            wal::check(&RealDisk, path)?;
-        }
+        setup.check_logs(path)?;
         let write_buffer_bytes = if has_room { setup.write_buffer_bytes } else { ROWS_IN_MEMORY_MAX_BYTES };
         let families = ColumnFamily::ALL.iter().map(|family| {
             let options = family_options(*family, &setup.cache, write_buffer_bytes);
@@ -232,11 +241,7 @@ impl Database {
             // RocksDB would create the directory.
             return Err(Error::corrupt(path.display().to_string(), "there is no database"));
         }
-        wal::check_manifest(&RealDisk, path)?;
-        wal::check_ends(&RealDisk, path)?;
-        if setup.durability == Durability::Strict {
-            wal::check(&RealDisk, path)?;
-        }
+        setup.check_logs(path)?;
         let families = ColumnFamily::ALL.iter().map(|family| {
             let options = family_options(*family, &setup.cache, setup.write_buffer_bytes);
             ColumnFamilyDescriptor::new(family.name(), options)

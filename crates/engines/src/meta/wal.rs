@@ -72,9 +72,7 @@ pub(super) fn check(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
         if let (Some(first), Some(expected)) = (scan.first, previous.end_of_needed)
             && first > expected
         {
-            let why = "it is missing or shortened, and a start without its writes would lose acknowledged rows. If the \
-                       server has run with `--durability relaxed`, start it once more in that way";
-            return Err(Error::corrupt(format!("the log before {}", path.display()), why));
+            return Err(missing(format!("the log before {}", path.display())));
         }
         if oldest.is_some_and(|oldest| number >= oldest) {
             previous.end_of_needed = scan.complete.or(previous.end_of_needed);
@@ -126,8 +124,8 @@ pub(super) fn check_ends(disk: &dyn Disk, database: &Path) -> Result<(), Error> 
 }
 
 fn missing(log: String) -> Error {
-    let why = "it is missing, and a start without it would lose acknowledged rows. If the volume is a pool, mount all \
-               of its disks";
+    let why = "it is missing or shortened, and a start without it would lose acknowledged rows. If the volume is a pool, \
+               mount all of its disks. Otherwise see docs/guides/recovery.md";
     Error::corrupt(log, why)
 }
 
