@@ -27,6 +27,21 @@ fn the_binary_contains_every_file_of_the_page() {
     assert_eq!(embedded, found);
 }
 
+#[test]
+fn the_page_describes_each_job_of_the_manual() {
+    let read =
+        |path: &str| std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap();
+    let (manual, texts) = (
+        read("../../docs/reference/jobs.md"),
+        read("src/console/page/texts/administration-en.js").replace('\'', ""),
+    );
+    let jobs = Vec::from_iter(
+        manual.lines().filter_map(|line| Some(line.strip_prefix("| `")?.split_once("` |")?.0)),
+    );
+    let missing = Vec::from_iter(jobs.iter().filter(|job| !texts.contains(&format!("job_{job}:"))));
+    assert!(jobs.contains(&"scrub") && missing.is_empty(), "{missing:?}");
+}
+
 /// As browsers get them. The PDF library is left out: only a browser without a viewer loads it, when it opens such a file.
 /// The browser suite has the limit of the first page.
 #[test]

@@ -298,6 +298,7 @@ export default {
     job_migrate: 'Moves the deployment to another database',
     'job_read-protection': 'Keeps data that long downloads need',
     'job_bucket-index': 'Builds the index of buckets after an upgrade or a restore',
+    job_pack: 'Stores small files together, so that they take less space',
     job_rebalance: 'Counts all copies and shards, and moves data between disks',
     job_reclaim: 'Frees the room of deleted files',
     job_recode: 'Converts stored data to the present parity and kinds of disks',

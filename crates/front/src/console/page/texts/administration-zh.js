@@ -298,6 +298,7 @@ export default {
     job_migrate: '将部署迁移到另一个数据库',
     'job_read-protection': '保留长时间下载所需的数据',
     'job_bucket-index': '在升级或恢复之后建立存储桶索引',
+    job_pack: '将小文件合并存储，以节省空间',
     job_rebalance: '清点所有副本和分片，并在磁盘之间移动数据',
     job_reclaim: '释放已删除文件的空间',
     job_recode: '按当前的校验设置和磁盘类型转换已存储的数据',
