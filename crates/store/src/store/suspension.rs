@@ -2,7 +2,8 @@
 //! ([`suspended`]), and resume when people restore the file or a program completes its save.
 //!
 //! Invariants:
-//! - A grant resumes only for the content that was deleted, and in a folder only if it has shown every file that is there.
+//! - A grant resumes only for the content that was deleted, and in a folder only if it has shown every file that was there
+//!   or in the trash when the restore began.
 //! - The restores of an operator resume no grant, because they also undo the work of intruders.
 
 use std::time::Duration;
@@ -12,6 +13,7 @@ use super::sharing::GrantHeir;
 use super::sharing::SharedPaths;
 use super::sharing::is_folder;
 use super::trash::key_history::SAVE_TIME;
+use super::trash::key_history::is_temporary;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::meta::Expect;
@@ -34,6 +36,13 @@ const AGE_MIN: Duration = Duration::from_secs(60);
 
 fn suspended_key(entry: &TrashKey) -> String {
     suspended::key(&entry.key, entry.id)
+}
+
+/// Returns whether a program can use the key `other` while it saves a file. It is beside the file, or in a temporary folder there.
+fn is_temporary_of(key: &str, other: &str) -> bool {
+    let folder = &key[..key.rfind('/').map_or(0, |slash| slash + 1)];
+    let name = other.strip_prefix(folder).and_then(|rest| rest.split('/').next());
+    name.is_some_and(is_temporary) && !is_folder(other)
 }
 
 impl SharedPaths<'_> {
@@ -105,7 +114,7 @@ impl SharedPaths<'_> {
                 return Ok(());
             };
             if is_folder(&entry.key) {
-                self.end_exposing(entry, &from).await?;
+                self.end_exposing(entry, &from, started).await?;
             }
             let mut transaction = Transaction::new();
             transaction.expect(Expect::Revision(object.row, object.revision));
@@ -118,8 +127,8 @@ impl SharedPaths<'_> {
     }
 
     /// Ends those suspended grants of a restored folder that have not shown all its files.
-    async fn end_exposing(self, folder: &TrashKey, from: &str) -> Result<(), Error> {
-        let Some(complete) = self.store.trash().last_complete(folder).await? else {
+    async fn end_exposing(self, folder: &TrashKey, from: &str, started: Timestamp) -> Result<(), Error> {
+        let Some(complete) = self.store.trash().last_complete(folder, started).await? else {
             return self.follow_path(folder.bucket, from, None).await;
         };
         let later = Timestamp::from_millis(complete.as_millis() + 1);
@@ -127,7 +136,7 @@ impl SharedPaths<'_> {
         self.end_since(folder.bucket, from, if has_moved { Timestamp::default() } else { later }).await
     }
 
-    /// Resumes the links and shares of a key in the transaction that renames the temporary file `from` to it, if that completes a
+    /// Resumes the links and shares of a key in the transaction that renames the file `from` to it, if that completes a
     /// save: a program has written the new content at `written`, and then deleted the old file.
     pub(super) async fn resume_after_save(
         self,
@@ -135,6 +144,9 @@ impl SharedPaths<'_> {
         (bucket, key): (BucketId, &str),
         (from, written): (&str, Timestamp),
     ) -> Result<(), Error> {
+        if !is_temporary_of(key, from) {
+            return Ok(());
+        }
         let is_of_save = |entry: &TrashKey| {
             entry.key == key && written <= entry.id.at && self.store.now().distance(written) <= SAVE_TIME
         };

@@ -222,18 +222,35 @@ async fn a_suspended_share_goes_to_the_heir_of_its_home() {
 
 #[actix_rt::test]
 async fn a_save_that_deletes_the_old_file_keeps_the_grants_but_a_later_upload_gets_none() {
-    for is_save in [true, false] {
+    for (temporary, is_earlier, is_save) in [
+        ("d/e/file.part", true, true),
+        ("d/e/file.sb-1a/file", true, true),
+        ("d/e/file.part", false, false),
+        ("d/file.part", true, false),
+        ("d/e/private/file.part", true, false),
+    ] {
         let server = Server::new();
         let shared = Shared::new(&server).await.at("d/e/file").await;
-        shared.ada.save("d/e/file.part", 1).await;
+        shared.ada.save(temporary, 1).await;
         shared.task("delete", "d/e/file").await;
-        if !is_save {
-            shared.ada.save("d/e/file.part", 2).await;
+        if !is_earlier {
+            shared.ada.save(temporary, 2).await;
         }
         let to = json!({ "bucket": shared.ada.home, "folder": "d/e/" });
-        shared.ada.call("POST", "move", json!({ "keys": ["d/e/file.part"], "to": to, "name": "file" })).await;
-        assert_eq!(shared.works().await, [is_save; 2]);
+        shared.ada.call("POST", "move", json!({ "keys": [temporary], "to": to, "name": "file" })).await;
+        assert_eq!(shared.works().await, [is_save; 2], "{temporary} {is_earlier}");
     }
+}
+
+#[actix_rt::test]
+async fn a_file_that_returns_early_can_be_saved_before_the_rest_of_its_folder() {
+    let server = Server::new();
+    let shared = Shared::new(&server).await.at("d/").await;
+    shared.task("delete", "d/").await;
+    shared.task("restore", "d/other").await;
+    shared.ada.save("d/other", 3).await;
+    shared.task("restore", "d/").await;
+    assert_eq!(shared.works().await, [true; 2]);
 }
 
 #[actix_rt::test]

@@ -39,7 +39,6 @@ use crate::store::objects::object::PendingObject;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::receipts::Receipt;
 use crate::store::sharing::GrantHeir;
-use crate::store::sharing::is_folder;
 use crate::store::trash::Trash;
 use crate::store::trash::entries::BY_SERVER;
 use crate::store::trash::key_history::is_temporary;
@@ -284,7 +283,7 @@ impl<'a> KeyChange<'a> {
         if sharing.return_from_backup(self.rows(), path, from).await? {
             return Ok(());
         }
-        match (from.filter(|from| is_temporary(from) && !is_folder(from)), transition.added.first()) {
+        match (from, transition.added.first()) {
             (Some(from), Some(new)) => {
                 sharing.resume_after_save(self.rows(), path, (from, new.version.object.head.modified)).await
             }

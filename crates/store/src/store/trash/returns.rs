@@ -2,8 +2,10 @@
 
 use super::Trash;
 use super::entries::TrashEntry;
+use super::key_history::KeyHistory;
 use super::key_history::TrashStage;
 use super::key_history::is_same_write;
+use super::key_history::is_temporary;
 use super::pages::PAGE;
 use crate::base::BucketId;
 use crate::base::Timestamp;
@@ -23,15 +25,22 @@ fn is_newer_than(folder: TrashId, file: &records::Object, entries: &[TrashEntry]
     file.head.modified > folder.at || !entries.iter().filter(|it| it.name.id > folder).all(brings_nothing_new)
 }
 
-/// Returns the last time up to the deletion of its folder at which a restored file was in it, or `None` if its entries show none.
-fn last_seen(folder: TrashId, file: &records::Object, entries: &[TrashEntry]) -> Option<Timestamp> {
-    if is_newer_than(folder, file, entries) || !entries.last()?.is_restore() {
-        return None;
+impl KeyHistory {
+    /// Returns the removal of the present file and the first restore after the entry `since`, which has undone it. Returns `None`
+    /// if the file is newer than that entry, or if more than saves have followed the restore.
+    fn return_after(&self, since: TrashId) -> Option<(&TrashEntry, &TrashEntry)> {
+        let index = self.entries.iter().position(|it| it.name.id > since && it.is_restore())?;
+        let (earlier, content) = (&self.entries[..index], self.content_after(index)?);
+        let removal =
+            earlier.iter().rfind(|it| it.is_removal() && is_same_write(&it.version.record, content))?;
+        let is_save = |entry: &TrashEntry| {
+            matches!(entry.name.id.kind, TrashKind::Removed | TrashKind::Changed)
+                || entry.renamed_from().is_some_and(is_temporary)
+        };
+        let is_same =
+            self.entries[index + 1..].iter().all(is_save) && !is_newer_than(since, content, earlier);
+        is_same.then_some((removal, &self.entries[index]))
     }
-    // The first removal counts that no restore has undone before the folder was deleted.
-    let since = entries.iter().rposition(|it| it.name.id < folder && it.is_restore()).unwrap_or_default();
-    let is_removal = |entry: &&TrashEntry| entry.is_removal() && is_same_write(&entry.version.record, file);
-    Some(entries[since..].iter().find(is_removal)?.name.id.at.min(folder.at))
 }
 
 impl Trash<'_> {
@@ -54,25 +63,29 @@ impl Trash<'_> {
         started: Timestamp,
     ) -> Result<Option<Object>, Error> {
         let current = self.store.objects().read_row(keys::current(deletion.bucket, &deletion.key)).await?;
-        let mut entries = self.last_entries(deletion.bucket, &deletion.key).await?;
-        entries.retain(|entry| entry.name.id >= deletion.id);
-        let Some(deleted) = entries.first().filter(|first| first.name == *deletion) else { return Ok(None) };
-        let has_returned = entries
-            .iter()
-            .position(TrashEntry::is_restore)
-            .is_some_and(|index| index + 1 == entries.len() && entries[index].name.id.at >= started);
-        Ok(current.filter(|current| has_returned && is_same_write(&current.record, &deleted.version.record)))
+        let history = self.history(deletion.bucket, &deletion.key).await?;
+        let has_returned = history
+            .return_after(deletion.id)
+            .is_some_and(|(removal, restore)| removal.name == *deletion && restore.name.id.at >= started);
+        Ok(current.filter(|_| has_returned))
     }
 
-    /// Returns the time up to which all files that are now in a folder were still in it, or `None` if one may be newer.
-    pub(in crate::store) async fn last_complete(self, folder: &TrashKey) -> Result<Option<Timestamp>, Error> {
+    /// Returns the time up to which all files of a restored folder were still in it, or `None` if one may be newer. Files that were
+    /// written since its restore began at `started` do not count.
+    pub(in crate::store) async fn last_complete(
+        self,
+        folder: &TrashKey,
+        started: Timestamp,
+    ) -> Result<Option<Timestamp>, Error> {
         let (mut complete, mut after) = (folder.id.at, folder.key.clone());
         loop {
             let files = self.store.current_objects((folder.bucket, &folder.key), Some(&after), PAGE).await?;
             for (key, file) in &files {
-                let entries = self.last_entries(folder.bucket, key).await?;
-                let Some(seen) = last_seen(folder.id, &file.record, &entries) else { return Ok(None) };
-                complete = complete.min(seen);
+                match self.history(folder.bucket, key).await?.return_after(folder.id) {
+                    Some((removal, _)) => complete = complete.min(removal.name.id.at),
+                    None if file.record.head.modified > started => {}
+                    None => return Ok(None),
+                }
             }
             let Some((last, _)) = files.into_iter().nth(PAGE - 1) else { return Ok(Some(complete)) };
             after = last;
