@@ -38,11 +38,14 @@ fn suspended_key(entry: &TrashKey) -> String {
     suspended::key(&entry.key, entry.id)
 }
 
-/// Returns whether a program can use the key `other` while it saves a file. It is beside the file, or in a temporary folder there.
+/// Returns whether a program can use the key `other` while it saves a file. It is beside the file, or in the folder that macOS
+/// makes there.
 fn is_temporary_of(key: &str, other: &str) -> bool {
     let folder = &key[..key.rfind('/').map_or(0, |slash| slash + 1)];
-    let name = other.strip_prefix(folder).and_then(|rest| rest.split('/').next());
-    name.is_some_and(is_temporary) && !is_folder(other)
+    other.strip_prefix(folder).is_some_and(|rest| match rest.split_once('/') {
+        Some((subfolder, name)) => subfolder.contains(".sb-") && !is_folder(name),
+        None => is_temporary(rest),
+    })
 }
 
 impl SharedPaths<'_> {

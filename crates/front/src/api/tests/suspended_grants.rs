@@ -228,6 +228,7 @@ async fn a_save_that_deletes_the_old_file_keeps_the_grants_but_a_later_upload_ge
         ("d/e/file.part", false, false),
         ("d/file.part", true, false),
         ("d/e/private/file.part", true, false),
+        ("d/e/20240131/file", true, false),
     ] {
         let server = Server::new();
         let shared = Shared::new(&server).await.at("d/e/file").await;
