@@ -159,7 +159,11 @@ async fn a_recoding_does_not_settle_for_a_narrower_code_if_a_volume_refuses_its_
     std::fs::remove_dir(&directory).and_then(|()| std::fs::write(&directory, "")).unwrap();
     assert!(fixture.store.maintenance().recode_blob(name.blob, &Unthrottled).await.is_err());
     std::fs::remove_file(&directory).and_then(|()| std::fs::create_dir(&directory)).unwrap();
-    assert_eq!(fixture.widths(), [(1, 3)]);
+    // The threads of the other volumes delete their incomplete shards.
+    while fixture.part_files().len() > files.len() {
+        tokio::task::yield_now().await;
+    }
+    assert_eq!(fixture.part_files(), files);
     assert!(fixture.get(&bucket, "key").await.unwrap() == body(1, LONG));
 }
 
