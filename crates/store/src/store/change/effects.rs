@@ -192,7 +192,7 @@ impl<'a> KeyChange<'a> {
         if loses_grants {
             let (store, key) = (self.store, self.key);
             let heir = heir.map(GrantHeir::Renamed).or(saved.as_deref().map(GrantHeir::Saved));
-            // What a restore removes must not return with its grants, which can be those of an intruder.
+            // A file that a restore removes must not return with its grants, which can be those of an intruder.
             let deletion = deletion.filter(|_| matches!(self.cause, Cause::Request(_)));
             store.sharing().follow(self.rows(), key, heir, deletion).await?;
         }
