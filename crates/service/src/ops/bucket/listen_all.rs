@@ -61,6 +61,7 @@ const BUCKET_CREATED: &str = "s3:BucketCreated:*";
 struct PendingMessage {
     at: Timestamp,
     bucket: String,
+    is_creation: bool,
     text: String,
 }
 
@@ -223,7 +224,8 @@ impl AccountListener {
         for (at, event, bucket) in changes {
             if self.rule.events.iter().any(|wanted| wanted == event) {
                 let text = listen::bucket_message(&self.store, bucket, event, at);
-                self.notices.push_back(PendingMessage { at, bucket: bucket.name.clone(), text });
+                let (bucket, is_creation) = (bucket.name.clone(), event == BUCKET_CREATED);
+                self.notices.push_back(PendingMessage { at, bucket, is_creation, text });
             }
         }
         self.notices.make_contiguous().sort_by_key(|notice| notice.at);
@@ -239,10 +241,20 @@ impl AccountListener {
         let mut messages = Vec::new();
         for (_, row) in &events {
             let event = &row.record.event;
-            let earlier = self.notices.partition_point(|notice| notice.at <= event.at);
+            // Within one millisecond, the creation of a bucket precedes its events, and its removal follows them.
+            let precedes = |notice: &PendingMessage| {
+                notice.at < event.at
+                    || notice.at == event.at && notice.is_creation && notice.bucket == event.bucket
+            };
+            let earlier = self.notices.iter().rposition(precedes).map_or(0, |last| last + 1);
             messages.extend(self.notices.drain(..earlier));
             let text = row.record.message(row.revision, MessageFormat::Listening) + "\n";
-            messages.push(PendingMessage { at: event.at, bucket: event.bucket.clone(), text });
+            messages.push(PendingMessage {
+                at: event.at,
+                bucket: event.bucket.clone(),
+                is_creation: false,
+                text,
+            });
         }
         if events.len() < BATCH {
             let earlier = self.notices.partition_point(|notice| notice.at < began);
