@@ -1,7 +1,8 @@
 """A Kubernetes cluster with RBAC, Pod Security "restricted" and local volumes, but without DNS or an Ingress controller.
 
 The control plane runs in the network namespace of this process. A kubelet changes control groups and settings of the kernel, so the
-node is a machine in QEMU. All of it ends with the PID namespace of check.sh.
+node is a machine in QEMU. It is emulated, because some virtual machines offer a KVM in which no kernel boots. All of it ends with the
+PID namespace of check.sh.
 """
 
 import json
@@ -58,7 +59,7 @@ def start_node() -> None:
         mkfs.ext4 -q -d $root $WORK/node.disk 30G
     """)
     forwarded = ",".join(f"hostfwd=tcp:127.0.0.1:{port}-:{port}" for port in (SHELL_PORT, KUBELET_PORT, *NODE_PORTS))
-    launch("qemu-system-x86_64 -accel kvm -accel tcg -cpu Westmere -m 3G -nographic -kernel node/boot/kernel -initrd node/boot/initrd "
+    launch("qemu-system-x86_64 -accel tcg -cpu Westmere -m 3G -nographic -kernel node/boot/kernel -initrd node/boot/initrd "
            "-append 'root=/dev/vda rootfstype=ext4 rw init=/usr/local/bin/node.sh console=ttyS0 quiet apparmor=0 mitigations=off no_timer_check' "
            f"-drive file=node.disk,format=raw,if=virtio,cache=unsafe -nic user,model=virtio,ipv6=off,{forwarded}")
 
