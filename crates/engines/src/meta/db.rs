@@ -131,7 +131,7 @@ impl Setup {
         wal::check_ends(&RealDisk, path)?;
         match wal::check(&RealDisk, path) {
             // Relaxed writes reach the disk in any order, so gaps after a crash are expected.
-            Err(error) if self.durability == Durability::Relaxed => {
+            Err(error) if self.durability == Durability::Relaxed && !wal::are_synced(&RealDisk, path) => {
                 tracing::warn!(%error, "the metadata has lost writes, which relaxed durability accepts");
                 Ok(())
             }
@@ -203,6 +203,7 @@ impl Database {
         if !is_temporary(path) {
             database.keep_new_bodies()?;
         }
+        wal::note_durability(&RealDisk, path, setup.durability)?;
         database.check_format(setup.created)?;
         redo::finish_last_write(&database)?;
         // RocksDB syncs its directory, but not the entry of this directory. Without it, a crash after the

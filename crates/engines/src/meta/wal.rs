@@ -24,9 +24,11 @@
 use std::path::Path;
 use std::path::PathBuf;
 
+use super::Durability;
 use super::Error;
 use super::error::MetadataErrorKind;
 use crate::sys::disk::Disk;
+use crate::sys::disk::NewFile;
 use crate::sys::disk::read_file;
 
 const BLOCK: usize = 32 << 10;
@@ -45,6 +47,9 @@ const OLDEST_LOG_TAG: u32 = 10;
 
 /// Tags of the other integers that can precede it in a record.
 const OTHER_TAGS: [u32; 3] = [3, 9, 203];
+
+/// Empty file in the directory of a replica whose last start had strict durability.
+const SYNCED: &str = "holdall-synced";
 
 /// End of a log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -121,6 +126,26 @@ pub(super) fn check_ends(disk: &dyn Disk, database: &Path) -> Result<(), Error> 
         true => Err(missing(format!("the oldest log (NUMBER.log) of {}", database.display()))),
         false => Ok(()),
     }
+}
+
+/// Returns whether each write to the logs is known to have been synced, so that no power cut explains a gap in them.
+pub(super) fn are_synced(disk: &dyn Disk, database: &Path) -> bool {
+    disk.stat(&database.join(SYNCED)).is_ok()
+}
+
+/// Records how an open database writes its logs. It must come before the first write.
+pub(super) fn note_durability(disk: &dyn Disk, database: &Path, durability: Durability) -> Result<(), Error> {
+    let path = database.join(SYNCED);
+    match (durability, are_synced(disk, database)) {
+        // A full disk must not stop the start.
+        (Durability::Strict, false) => drop(disk.create(&path, NewFile::default())),
+        (Durability::Relaxed, true) => {
+            let removed = disk.remove(&path).and_then(|()| disk.sync_dir(database));
+            removed.map_err(|error| Error::io("remove", &path, &error))?;
+        }
+        _ => {}
+    }
+    Ok(())
 }
 
 fn missing(log: String) -> Error {

@@ -9,7 +9,6 @@ use tempfile::TempDir;
 use super::*;
 use crate::base::BlobId;
 use crate::meta::CommitError;
-use crate::meta::Durability;
 use crate::meta::Lookup;
 use crate::meta::MetadataStore;
 use crate::meta::Options;
@@ -24,8 +23,12 @@ use crate::sys::metrics::Metrics;
 const COMMITS: u8 = 12;
 
 fn open(path: &Path) -> Result<MetadataStore, Error> {
+    open_with(path, Durability::Strict)
+}
+
+fn open_with(path: &Path, durability: Durability) -> Result<MetadataStore, Error> {
     let options = Options {
-        durability: Durability::Strict,
+        durability,
         cache_bytes: 1 << 20,
         write_buffer_bytes: 8 << 20,
         voters: 1,
@@ -285,10 +288,22 @@ fn a_start_without_an_older_log_is_refused_and_works_when_it_is_back() {
         assert_eq!(logs.len(), 3, "{logs:?}");
         for (log, reason) in logs.iter().zip(["oldest log", "the log before"]) {
             std::fs::rename(path.join(log), &aside).unwrap();
-            let error = open(&path).map(drop).unwrap_err().to_string();
-            assert!(error.contains(reason), "{error}");
+            for durability in [Durability::Strict, Durability::Relaxed] {
+                let error = open_with(&path, durability).map(drop).unwrap_err().to_string();
+                assert!(error.contains(reason), "{error}");
+            }
             std::fs::rename(&aside, path.join(log)).unwrap();
         }
         assert_eq!(found(&open(&path).unwrap()), COMMITS);
+    }
+}
+
+#[test]
+fn logs_count_as_synced_only_after_a_strict_start() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("meta");
+    for durability in [Durability::Relaxed, Durability::Strict, Durability::Strict, Durability::Relaxed] {
+        drop(open_with(&path, durability).unwrap());
+        assert_eq!(are_synced(&RealDisk, &path), durability == Durability::Strict);
     }
 }
