@@ -70,7 +70,9 @@ impl TrashJob {
             after = trash.expire_buckets(after).await?;
         }
         self.erased_after = trash.expire_erasures(self.erased_after.take()).await?;
-        self.suspended_after = self.store.sharing().expire_suspended(self.suspended_after.take()).await?;
+        let set_aside = |error| control.report_task_failure(error);
+        self.suspended_after =
+            self.store.sharing().expire_suspended(self.suspended_after.take(), set_aside).await?;
         trash.set_total(self.total).await?;
         self.pause = PAUSE.max(self.idle_visits * REST_FACTOR);
         self.reset();

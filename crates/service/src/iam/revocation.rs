@@ -26,6 +26,9 @@ use crate::store::records::User;
 /// The action in the audit log.
 pub const ACTION: &str = "holdall:RevokeUserAccess";
 
+/// Searches for the shares of a user after which a revocation fails. Three suffice unless files are moved meanwhile.
+const SEARCHES_MAX: usize = 10;
+
 /// Revokes all credentials and grants of a user. Its policies, groups and files stay, and so do the shares that it has received.
 pub async fn revoke(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     let user: User = call.begin().find(name).await?;
@@ -75,9 +78,21 @@ async fn revoke_credentials(
 }
 
 /// Ends the shares that a user has made.
+///
+/// A search can miss a share whose file is renamed, deleted or restored meanwhile. A recipient can do that only through a share of
+/// a parent folder, and a running task of the user only once. So two searches in a row that find nothing have missed nothing.
 async fn end_shares(call: &IamContext<'_>, user_id: &str) -> Result<(), Error> {
-    for (bucket, key, id) in call.service.shares_by(call.account, user_id).await? {
-        call.service.delete_share((bucket, &key), &id).await?;
+    let (mut empty_searches, mut failure) = (0, None);
+    for _ in 0..SEARCHES_MAX {
+        let shares = call.service.shares_by(call.account, user_id).await?;
+        empty_searches = if shares.is_empty() { empty_searches + 1 } else { 0 };
+        if empty_searches == 2 {
+            return Ok(());
+        }
+        for (bucket, key, id) in shares {
+            // A share that has moved must not protect the others, and the next search finds it.
+            failure = call.service.delete_share((bucket, &key), &id).await.err().or(failure);
+        }
     }
-    Ok(())
+    Err(failure.unwrap_or_else(|| Error::new(ErrorCode::SlowDown)))
 }

@@ -9,6 +9,7 @@
 use std::time::Duration;
 
 use super::Error;
+use super::Object;
 use super::sharing::GrantHeir;
 use super::sharing::SharedPaths;
 use super::sharing::is_folder;
@@ -117,7 +118,7 @@ impl SharedPaths<'_> {
                 return Ok(());
             };
             if is_folder(&entry.key) {
-                self.end_exposing(entry, &from, started).await?;
+                self.end_exposing((entry, &object), &from, started).await?;
             }
             let mut transaction = Transaction::new();
             transaction.expect(Expect::Revision(object.row, object.revision));
@@ -130,8 +131,13 @@ impl SharedPaths<'_> {
     }
 
     /// Ends those suspended grants of a restored folder that have not shown all its files.
-    async fn end_exposing(self, folder: &TrashKey, from: &str, started: Timestamp) -> Result<(), Error> {
-        let Some(complete) = self.store.trash().last_complete(folder, started).await? else {
+    async fn end_exposing(
+        self,
+        (folder, marker): (&TrashKey, &Object),
+        from: &str,
+        started: Timestamp,
+    ) -> Result<(), Error> {
+        let Some(complete) = self.store.trash().last_complete((folder, marker), started).await? else {
             return self.follow_path(folder.bucket, from, None).await;
         };
         let later = Timestamp::from_millis(complete.as_millis() + 1);
@@ -165,19 +171,27 @@ impl SharedPaths<'_> {
     }
 
     /// Ends the grants that can no longer resume, among a page of lists. Returns the row after which the next call continues.
-    pub async fn expire_suspended(self, after: Option<RowKey>) -> Result<Option<RowKey>, Error> {
+    /// A list that fails is passed to `set_aside`, and the others go on.
+    pub async fn expire_suspended(
+        self,
+        after: Option<RowKey>,
+        set_aside: impl Fn(Error),
+    ) -> Result<Option<RowKey>, Error> {
         let rows = self.store.metadata.scan::<Empty>(SystemRow::SuspendedPath.row(), after, PAGE).await?;
         // A standby gets these changes from its primary.
         if rows.is_empty() || !self.store.role().current().await?.is_primary() {
             return Ok(None);
         }
         for entry in rows.iter().filter_map(|(row, _)| suspended::entry_in(row)) {
-            if self.store.now().distance(entry.id.at) >= AGE_MIN
-                && !self.store.trash().is_visible(&entry).await?
-            {
-                self.follow_path(entry.bucket, &suspended_key(&entry), None).await?;
-            }
+            self.expire_one(&entry).await.unwrap_or_else(&set_aside);
         }
         Ok(rows.get(PAGE - 1).map(|(row, _)| row.clone()))
+    }
+
+    async fn expire_one(self, entry: &TrashKey) -> Result<(), Error> {
+        if self.store.now().distance(entry.id.at) < AGE_MIN || self.store.trash().is_visible(entry).await? {
+            return Ok(());
+        }
+        self.follow_path(entry.bucket, &suspended_key(entry), None).await
     }
 }

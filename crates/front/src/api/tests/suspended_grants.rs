@@ -10,9 +10,15 @@ use super::file_history::moment;
 use super::files::Person;
 use super::files::column;
 use super::sharing::root;
+use crate::base::BucketId;
 use crate::iam::IamContext;
 use crate::iam::Name;
 use crate::iam::handover;
+use crate::meta::Transaction;
+use crate::meta::keys;
+use crate::meta::keys::suspended;
+use crate::meta::records::PreviewChunk;
+use crate::meta::transfer::RawBytes;
 use crate::recovery::Recovery as _;
 use crate::sys::timer::TestClock;
 
@@ -67,6 +73,19 @@ impl<'a> Shared<'a> {
     }
 }
 
+impl Server {
+    async fn home_id(&self, person: &Person<'_>) -> BucketId {
+        self.fixture.store.buckets().get_by_name(&person.home).await.unwrap().unwrap().record.id
+    }
+
+    /// Changes rows without the store.
+    fn commit(&self, change: impl FnOnce(&mut Transaction)) {
+        let mut transaction = Transaction::new();
+        change(&mut transaction);
+        self.fixture.meta.commit(transaction).unwrap();
+    }
+}
+
 #[actix_rt::test]
 async fn an_undo_brings_back_the_grants_of_a_file_and_of_all_in_a_folder() {
     for (path, deleted) in [("d/e/file", "d/e/file"), ("d/e/file", "d/"), ("d/e/", "d/"), ("d/", "d/")] {
@@ -98,7 +117,14 @@ async fn another_file_with_the_name_gets_no_grant_although_it_is_restored() {
 
 #[actix_rt::test]
 async fn the_grants_of_a_folder_end_if_it_returns_with_a_file_that_they_have_not_shown() {
-    for arrival in ["before the share", "written", "written and deleted", "renamed", "renamed and deleted"] {
+    for arrival in [
+        "before the share",
+        "written",
+        "written and deleted",
+        "written in the future",
+        "renamed",
+        "renamed and deleted",
+    ] {
         let server = Server::new();
         let shared = Shared::new(&server).await;
         shared.ada.put(&["old"]).await;
@@ -115,6 +141,12 @@ async fn the_grants_of_a_folder_end_if_it_returns_with_a_file_that_they_have_not
         }
         if arrival.ends_with("deleted") {
             shared.ada.remove("d/new").await;
+        } else if arrival.ends_with("future") {
+            let home = server.home_id(&shared.ada).await;
+            let mut file =
+                server.fixture.store.current_records(home, &["d/new"]).await.unwrap().remove(0).unwrap();
+            file.head.modified = file.head.modified.plus(Duration::from_secs(3600));
+            server.commit(|transaction| transaction.put(keys::current(home, "d/new"), &file));
         }
         shared.task("restore", "d/").await;
         assert_eq!(shared.works().await, [false; 2], "{arrival}");
@@ -191,6 +223,24 @@ async fn a_suspended_grant_is_listed_and_stays_revoked() {
             assert_eq!(shared.works().await, [false, revocation == "block"]);
         }
     }
+}
+
+#[actix_rt::test]
+async fn the_end_of_a_compromise_finds_a_share_that_a_recipient_moves_meanwhile() {
+    let server = Server::new();
+    let shared = Shared::new(&server).await.at("d/e/file").await;
+    let (ada, bob) = (&shared.ada, &shared.bob);
+    ada.call("PUT", "shares", json!({ "key": "d/", "name": "bob", "access": "change" })).await;
+    let mut names = ["d/e/file", "d/a"];
+    let mut rename = async || {
+        names.reverse();
+        let (uri, source) =
+            (format!("/{}/{}?renameObject", ada.home, names[0]), [("x-amz-rename-source", names[1])]);
+        server.on_console(Some(&bob.caller), "PUT", &uri, &source, b"").await.status == 200
+    };
+    assert!(rename().await);
+    futures_util::join!(server.end_compromise("ada"), async { while rename().await {} });
+    assert_eq!(shared.listed().await, [json!([]), json!([])]);
 }
 
 #[actix_rt::test]
@@ -283,7 +333,7 @@ async fn suspended_links_make_room_for_new_ones() {
 }
 
 #[actix_rt::test]
-async fn the_grants_of_a_file_that_is_deleted_for_good_expire() {
+async fn the_grants_of_a_file_that_is_deleted_for_good_expire_beside_a_damaged_list() {
     let Some(clock) = TestClock::take() else { return };
     let server = Server::new();
     let (ada, _) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
@@ -294,7 +344,14 @@ async fn the_grants_of_a_file_that_is_deleted_for_good_expire() {
     }
     ada.call("POST", "purge", json!({ "keys": ["purged"] })).await;
     clock.advance(Duration::from_secs(61));
-    assert_eq!(server.fixture.store.sharing().expire_suspended(None).await.unwrap(), None);
+    let (sharing, failures) = (server.fixture.store.sharing(), std::cell::Cell::new(0));
+    let damaged = suspended::lists(server.home_id(&ada).await, &format!("damaged/{}", "0".repeat(24) + "05"));
+    server.commit(|transaction| {
+        transaction.put(damaged.clone(), &PreviewChunk(RawBytes(vec![0xff; 9].into())))
+    });
+    assert_eq!(sharing.expire_suspended(None, |_| failures.set(failures.get() + 1)).await.unwrap(), None);
+    assert_eq!(failures.get(), 1);
+    server.commit(|transaction| transaction.delete(damaged));
     let shares = ada.call("POST", "shares", json!({ "key": "", "recursive": true })).await;
     assert_eq!(column(&shares["shares"], "key"), ["kept"]);
 }

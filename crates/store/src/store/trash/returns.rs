@@ -71,19 +71,21 @@ impl Trash<'_> {
     }
 
     /// Returns the time up to which all files of a restored folder were still in it, or `None` if one may be newer. Files that were
-    /// written since its restore began at `started` do not count.
+    /// written after its `marker` returned, in a restore that began at `started`, do not count.
     pub(in crate::store) async fn last_complete(
         self,
-        folder: &TrashKey,
+        (folder, marker): (&TrashKey, &Object),
         started: Timestamp,
     ) -> Result<Option<Timestamp>, Error> {
+        // A date can be in the future, and a revision also changes with the tags, so neither suffices.
+        let is_later = |file: &Object| file.record.head.modified > started && file.revision > marker.revision;
         let (mut complete, mut after) = (folder.id.at, folder.key.clone());
         loop {
             let files = self.store.current_objects((folder.bucket, &folder.key), Some(&after), PAGE).await?;
             for (key, file) in &files {
                 match self.history(folder.bucket, key).await?.return_after(folder.id) {
                     Some((removal, _)) => complete = complete.min(removal.name.id.at),
-                    None if file.record.head.modified > started => {}
+                    None if is_later(file) => {}
                     None => return Ok(None),
                 }
             }
