@@ -14,6 +14,9 @@ pub const LINK_CLAIM: &str = "holdall:ShareLink";
 /// First character of the names of the pairs that only the server writes.
 const RESERVED: char = ':';
 
+/// Name of the pair in a marker that the server has added to an existing folder. Its writer has not created the folder.
+pub const IMPLIED_MARKER: &str = ":implied";
+
 /// The sender of a change. It is stored as JSON, so the names of variants and fields are part of the format.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 pub enum Author {

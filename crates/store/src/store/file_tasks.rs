@@ -38,6 +38,7 @@ use crate::store::Object;
 use crate::store::RenameInput;
 use crate::store::Store;
 use crate::store::UpdateError;
+use crate::store::authors::IMPLIED_MARKER;
 use crate::store::sharing::is_folder;
 use crate::sys::failpoint::failpoint;
 
@@ -408,6 +409,7 @@ impl TaskStep<'_> {
             cause: self.sender.cause(Operation::CopyObject),
             ..NewObject::default()
         };
+        new.user_metadata.retain(|(name, _)| name != IMPLIED_MARKER || self.task.kind == FileTaskKind::Move);
         if new.user_metadata.iter().all(|(name, _)| name != FILE_DATE) {
             new.user_metadata.push((FILE_DATE.to_owned(), head.modified.as_secs().to_string()));
         }

@@ -4,6 +4,7 @@
 mod access;
 mod accounts;
 mod acl_conditions;
+mod activity;
 mod actors;
 mod addresses;
 mod buckets;

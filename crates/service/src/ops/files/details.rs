@@ -119,7 +119,7 @@ impl FileLayer<'_> {
             return Err(Error::no_such_key(key));
         };
         (details.files, details.bytes, details.complete) = (1, file.record.head.size, true);
-        let mut changes = vec![FileActivity::of_version(key, &file.record)];
+        let mut changes = Vec::from_iter(FileActivity::of_version(key, &file.record));
         if details.has_history {
             keep_newest(&mut changes, self.store().trash().file_activity(bucket.id(), key).await?);
         }
@@ -141,7 +141,7 @@ impl FileLayer<'_> {
             details.bytes += rows.iter().map(|(_, file)| file.record.head.size).sum::<u64>();
             keep_newest(
                 &mut changes,
-                rows.iter().map(|(key, file)| FileActivity::of_version(key, &file.record)),
+                rows.iter().filter_map(|(key, file)| FileActivity::of_version(key, &file.record)),
             );
             after = rows.get(ROWS - 1).map(|(key, _)| key.clone());
             if after.is_none() {

@@ -56,6 +56,7 @@ use crate::s3::operation::Operation;
 use crate::store::Bucket;
 use crate::store::ObjectReader;
 use crate::store::Store;
+use crate::store::authors::IMPLIED_MARKER;
 use crate::store::budget::BudgetLimits;
 use crate::store::budget::BudgetUnits;
 use crate::store::file_tasks::TaskSender;
@@ -288,10 +289,12 @@ impl FileLayer<'_> {
         if first.iter().all(|(key, _)| key == folder) {
             return Ok(());
         }
+        let user_metadata =
+            Vec::from_iter(bucket.files.is_net_disk.then(|| (IMPLIED_MARKER.to_owned(), String::new())));
         let input = put::Input {
             bucket: bucket.name.clone(),
             key: object_key(folder)?,
-            attributes: NewObjectAttributes::default(),
+            attributes: NewObjectAttributes { user_metadata, ..NewObjectAttributes::default() },
             conditions: WriteConditions { if_match: None, if_none_match: Some("*".to_owned()) },
             algorithm: None,
         };

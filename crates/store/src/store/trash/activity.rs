@@ -18,6 +18,7 @@ use crate::meta::records;
 use crate::store::Error;
 use crate::store::authors::Author;
 use crate::store::authors::AuthorRole;
+use crate::store::authors::IMPLIED_MARKER;
 
 /// The kind of a change of a file. Changes of one millisecond are in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
@@ -41,11 +42,12 @@ pub struct FileActivity {
 }
 
 impl FileActivity {
-    /// Returns the change that has written a version.
-    pub fn of_version(key: &str, version: &records::Object) -> Self {
+    /// Returns the change that has written a version, unless that was invisible to people.
+    pub fn of_version(key: &str, version: &records::Object) -> Option<Self> {
         let kind = if version.head.is_delete_marker { ActivityKind::Deleted } else { ActivityKind::Saved };
         let author = AuthorRole::Writer.read(version);
-        Self { at: version.head.modified, kind, key: key.to_owned(), from: None, author }
+        let is_visible = version.body.user_metadata.iter().all(|(name, _)| name != IMPLIED_MARKER);
+        is_visible.then(|| Self { at: version.head.modified, kind, key: key.to_owned(), from: None, author })
     }
 
     /// Returns whether this only renames a temporary file that its author has written in one of these changes.
@@ -77,17 +79,33 @@ impl FileActivity {
             from: from.map(str::to_owned),
             author,
         };
-        entry.is_removal().then(|| Self::of_version(key, record)).into_iter().chain(kind.map(change))
+        Self::of_version(key, record).filter(|_| entry.is_removal()).into_iter().chain(kind.map(change))
     }
 }
 
-/// Drops the changes of temporary and lock files. A file that several people have changed only has such a name.
+/// Returns whether a key is a temporary one, or that of a lock or swap file of LibreOffice or Vim.
+fn is_of_program(key: &str) -> bool {
+    let name = key.rsplit('/').next().unwrap_or(key);
+    is_temporary(key)
+        || name.starts_with(".~lock.")
+        || name == "4913"
+        || name.starts_with('.') && [".swp", ".swx"].iter().any(|end| name.ends_with(end))
+}
+
+/// Drops the changes of temporary and lock files. A file only has such a name if several people have changed it, or if it got
+/// the name by a rename and was then deleted.
 fn drop_own_temporaries(changes: &mut Vec<FileActivity>) {
-    let mut authors = HashMap::<_, HashSet<_>>::new();
-    for change in changes.iter().filter(|change| is_temporary(&change.key)) {
-        authors.entry(change.key.clone()).or_default().insert(change.author.clone());
+    let mut seen = HashMap::<_, (HashSet<_>, Vec<_>)>::new();
+    for change in changes.iter().filter(|change| is_of_program(&change.key)) {
+        let (authors, kinds) = seen.entry(change.key.clone()).or_default();
+        authors.insert(change.author.clone());
+        kinds.push(change.kind);
     }
-    changes.retain(|change| authors.get(&change.key).is_none_or(|authors| authors.len() > 1));
+    seen.retain(|_, (authors, kinds)| {
+        authors.len() == 1
+            && !(kinds.contains(&ActivityKind::Moved) && kinds.contains(&ActivityKind::Deleted))
+    });
+    changes.retain(|change| !seen.contains_key(&change.key));
 }
 
 impl Trash<'_> {
@@ -96,7 +114,8 @@ impl Trash<'_> {
         let mut entries = self.entries_of_file(bucket, key).await?;
         entries.retain(|entry| entry.name.key == key || !is_temporary(&entry.name.key));
         let versions = self.version_rows(keys::versions_of(bucket, key), None).await?;
-        let versions = versions.iter().map(|(key, version)| FileActivity::of_version(key, &version.record));
+        let versions =
+            versions.iter().filter_map(|(key, version)| FileActivity::of_version(key, &version.record));
         Ok(entries.iter().flat_map(FileActivity::of_entry).chain(versions).collect())
     }
 
@@ -116,7 +135,9 @@ impl Trash<'_> {
         }
         let after = after.map(|key| keys::trash::behind(keys::versions_of(bucket, key)));
         let versions = self.version_rows(keys::versions_from(bucket, folder), after).await?;
-        changes.extend(versions.iter().map(|(key, version)| FileActivity::of_version(key, &version.record)));
+        changes.extend(
+            versions.iter().filter_map(|(key, version)| FileActivity::of_version(key, &version.record)),
+        );
         let next = next.into_iter().chain(versions.get(PAGE - 1).map(|(key, _)| key.clone())).min();
         changes.retain(|change| next.as_ref().is_none_or(|last| change.key <= *last));
         drop_own_temporaries(&mut changes);

@@ -31,6 +31,7 @@ use crate::s3::condition::Conditions;
 use crate::s3::condition::WriteConditions;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
+use crate::store::authors::IMPLIED_MARKER;
 use crate::store::file_ids::file_id;
 use crate::store::records::FileTask;
 use crate::store::records::FileTaskItem;
@@ -206,7 +207,9 @@ impl Drive<'_> {
         match (task, &from.occupant) {
             (Some(task), _) => self.finish(task).await,
             (None, Some(Occupant::Folder(Some(marker)))) => {
-                self.put_marker((&to.bucket, &key), marker.record.body.user_metadata.clone()).await
+                let mut metadata = marker.record.body.user_metadata.clone();
+                metadata.retain(|(name, _)| name != IMPLIED_MARKER);
+                self.put_marker((&to.bucket, &key), metadata).await
             }
             (None, _) => self.put_marker((&to.bucket, &key), Vec::new()).await,
         }
