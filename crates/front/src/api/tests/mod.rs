@@ -50,6 +50,7 @@ mod slow_bodies;
 mod statements;
 mod suspended_grants;
 mod tags;
+mod temporary_names;
 mod thumbnails;
 mod unreadable;
 mod webdav;

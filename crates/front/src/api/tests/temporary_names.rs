@@ -1,0 +1,65 @@
+//! Thinning forgets the saves that programs make through temporary names, but no document that was only given such a name.
+
+use super::Server;
+use super::file_history::moment;
+use super::files::Person;
+
+/// Sends requests: `+KEY` writes `size` bytes, `0KEY` none, `-KEY` deletes, and `FROM>TO` renames.
+async fn play(person: &Person<'_>, steps: &str, size: u64) {
+    for step in steps.split(' ') {
+        match (step.split_at(1), step.split_once('>')) {
+            (_, Some((from, to))) => person.rename_over(from, to).await,
+            (("-", key), _) => person.remove(key).await,
+            ((sign, key), _) => {
+                assert_eq!(person.save(key, if sign == "+" { size } else { 0 }).await, 200, "{steps}");
+            }
+        }
+        moment(person.server).await;
+    }
+}
+
+#[actix_rt::test]
+async fn a_document_outlasts_thinning_under_any_temporary_name() {
+    const SIZE: u64 = 77;
+    for steps in [
+        "doc>c.tmp -c.tmp +c.tmp -c.tmp",
+        "old>c.bak doc>c.bak +new new>c.bak",
+        "+c.tmp doc>c.tmp +c.tmp -c.tmp",
+        "old>x x>c.tmp -c.tmp doc>x x>c.tmp -c.tmp +c.tmp -c.tmp",
+        "doc>x.tmp x.tmp>old +old",
+        "+c.tmp -c.tmp doc>x.tmp x.tmp>c.tmp -c.tmp +y.tmp y.tmp>c.tmp -c.tmp",
+        "doc>old.Ab1 old.Ab1>old +old",
+        "doc>aside +doc doc>c.bak -c.bak aside>doc doc>c.bak -c.bak +c.bak -c.bak",
+    ] {
+        let server = Server::new();
+        let ada = server.registered("ada", 1000).await;
+        play(&ada, "+old", 1).await;
+        play(&ada, "+doc", SIZE).await;
+        play(&ada, steps, 2).await;
+        play(&ada, &["+other"; 15].join(" "), 200).await;
+        let store = &server.fixture.store;
+        let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap().record.id;
+        let entries = store.trash().list(home, "", None, 100).await.unwrap();
+        let count = |size| entries.iter().filter(|entry| entry.version.record.head.size == size).count();
+        assert!(count(SIZE) > 0 && count(200) < 10, "{steps}");
+    }
+}
+
+#[actix_rt::test]
+async fn saves_with_empty_files_or_unique_names_do_not_fill_the_trash() {
+    for steps in [
+        "d>d~ 0d +d",
+        "d>d.bak 0d +d -d.bak",
+        "-d.bak d>d.bak 0d +d",
+        "+d.Ab# d.Ab#>d",
+        "+#.tmp d>o#.tmp #.tmp>d -d.bak o#.tmp>d.bak",
+        "+d.bak.Ab# d.bak.Ab#>d.bak +d -d.bak",
+    ] {
+        let server = Server::new();
+        let ada = server.registered("ada", 1000).await;
+        play(&ada, "+d", 100).await;
+        for save in 0..20 {
+            play(&ada, &steps.replace('#', &save.to_string()), 100).await;
+        }
+    }
+}
