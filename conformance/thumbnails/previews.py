@@ -452,6 +452,28 @@ def documents(_: None) -> None:
         equal(site.doctor("previews")[1], [], "the advice")
 
 
+@check("a lack of temporary space fails a conversion, and is not taken for a property of the document")
+def crowded(_: None) -> None:
+    if os.geteuid():
+        raise checks.Skipped("needs root, to mount a small /dev/shm")
+    # The folder of the gallery can be in the machine's /dev/shm.
+    mount = 'mount -t tmpfs -o size=64m tmpfs "$0/shm"; mkdir -p "$0/shm/${0#/dev/shm/}"; mount --bind "$0" "$0/shm/${0#/dev/shm/}"'
+    with gallery() as site:
+        site.office("--convert-to docx sample.odt")
+        site.server.kill()
+        (site.folder / "shm").mkdir()
+        site.server.wrapper = ["unshare", "--mount", "sh", "-ec", f'{mount}; mount --rbind "$0/shm" /dev/shm; exec "$@"', str(site.folder)]
+        site.server.start()
+        filler = pathlib.Path(f"/proc/{site.server.process.pid}/root/dev/shm/filler")
+        filler.write_bytes(bytes(61 << 20))
+        site.put("sample.docx", (site.folder / "sample.docx").read_bytes())
+        console = Client(site.console_port, holdall.ACCESS_KEY, holdall.SECRET_KEY, timeout=150)
+        equal(console.request("GET", "/-/thumbnail", {"bucket": "photos", "key": "sample.docx", "size": "document"})[0], 503)
+        true("/dev/shm is too small" in (site.folder / "log").read_text(), "the log names no cause")
+        filler.unlink()
+        true(site.ask("sample.docx", "document"), "the document has no preview although there is room")
+
+
 @check("a document gets no other file and no server into its preview")
 def linked_documents(_: None) -> None:
     with gallery() as site, socket.create_server(("127.0.0.1", 0)) as listener:

@@ -40,6 +40,10 @@ const ANSWER_BYTES_MAX: u64 = 32 << 20;
 /// Time between two measurements of a scratch directory.
 const WATCH_INTERVAL: Duration = Duration::from_millis(20);
 
+/// Free bytes below which the file system of a scratch directory counts as full. LibreOffice deletes a file that it could not
+/// finish, so this is more than it can unpack between two measurements.
+const SPARE_BYTES: u64 = 16 << 20;
+
 /// Memory of the machine in bytes.
 static MACHINE_BYTES: OnceLock<u64> = OnceLock::new();
 
@@ -63,7 +67,7 @@ pub(super) enum ThumbnailError {
     Exhausted,
     #[error("its process was killed")]
     Killed,
-    #[error("{} is filling up, perhaps through another program", scratch::PARENT)]
+    #[error("{} is too small for the document, or another program is filling it", scratch::PARENT)]
     Crowded,
     #[error("no directory can be created in {parent}: {0}", parent = scratch::PARENT)]
     NoScratch(io::Error),
@@ -146,19 +150,29 @@ pub(super) async fn make<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
         .transpose()
         .map_err(ThumbnailError::NoScratch)?;
     task.scratch = scratch.as_ref().map(|scratch| scratch.path().to_owned());
-    let child =
-        timer::timeout(TIME_MAX, deliver(file, reopen, &mut task)).await.map_err(io::Error::from)??;
+    let delivery = deliver(file, reopen, &mut task, scratch.as_ref());
+    let child = timer::timeout(TIME_MAX, delivery).await.map_err(io::Error::from)??;
     let bytes_max = task.scratch_bytes();
-    tokio::select! {
+    let answered = tokio::select! {
         answered = timer::timeout(TIME_MAX, answer(child, task)) => answered.map_err(|_| ThumbnailError::Exhausted)?,
-        error = overflow(scratch.as_ref(), bytes_max) => Err(error),
+        error = overflow(scratch.as_ref(), bytes_max) => return Err(error),
+    };
+    require_room(scratch.as_ref(), 0).and(answered)
+}
+
+/// Fails if a scratch directory has no room for this many bytes. LibreOffice would report no error: it leaves pictures out, or
+/// takes the document for damaged.
+fn require_room(scratch: Option<&ScratchDirectory>, bytes: u64) -> Result<(), ThumbnailError> {
+    match scratch.is_none_or(|scratch| scratch.has_room_for(SPARE_BYTES + bytes)) {
+        true => Ok(()),
+        false => Err(ThumbnailError::Crowded),
     }
 }
 
-/// Returns when the file system of a directory has grown too much. If other processes may be the cause, the file is tried again.
+/// Returns when the file system of a directory is full or has grown too much. If other processes may be the cause, the file is tried again.
 async fn overflow(scratch: Option<&ScratchDirectory>, bytes_max: u64) -> ThumbnailError {
     let Some(scratch) = scratch else { return std::future::pending().await };
-    while scratch.growth().is_ok_and(|bytes| bytes <= bytes_max) {
+    while scratch.has_room_for(SPARE_BYTES) && scratch.growth().is_ok_and(|bytes| bytes <= bytes_max) {
         timer::sleep(WATCH_INTERVAL).await;
     }
     if scratch.has_more_than(bytes_max / 2) { ThumbnailError::Exhausted } else { ThumbnailError::Crowded }
@@ -169,6 +183,7 @@ async fn deliver<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     mut file: S,
     reopen: impl AsyncFnOnce(u64) -> Result<S, Error>,
     task: &mut ThumbnailTask,
+    scratch: Option<&ScratchDirectory>,
 ) -> Result<AnsweringChild, ThumbnailError> {
     let mut head = Vec::new();
     while (head.len() as u64) < task.file_bytes.min(SIGNATURE_BYTES as u64) {
@@ -185,6 +200,7 @@ async fn deliver<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     if task.input_bytes() > FILE_BYTES_MAX {
         return Err(ThumbnailError::BadFile);
     }
+    require_room(scratch, task.expected_scratch_bytes())?;
     let (child, mut input) = start(task).await?;
     let gap = task.gap();
     match send(stream::iter([Ok(head.into())]).chain(file), gap.start, &mut input).await {

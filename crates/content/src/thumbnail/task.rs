@@ -67,6 +67,11 @@ impl ThumbnailTask {
         self.memory_bytes / 4
     }
 
+    /// Returns the bytes that a document usually takes there: itself, its unpacked pictures and its PDF.
+    pub(super) fn expected_scratch_bytes(&self) -> u64 {
+        self.scratch_bytes().min(3 * self.file_bytes)
+    }
+
     /// Returns the limit of the child's CPU time.
     pub(super) const fn cpu_seconds(&self) -> u64 {
         if self.scratch.is_some() { DOCUMENT_CPU_SECONDS } else { CPU_SECONDS }
