@@ -93,8 +93,14 @@ async function gallery(visitor) {
   await page.keyboard.press("ArrowRight");
   await shows("4.jpg");
   await page.keyboard.press("ArrowRight");
-  await guest.sees("It is damaged");
+  await guest.sees("This file cannot be shown here.");
   assert.deepEqual(large.filter((name) => name !== "bad.jpg").sort(), NAMES, "each picture is loaded once");
+
+  // Small files of this format are otherwise shown as they are, with their metadata.
+  await server.fill(person.home, { "Trip/small.png": await photo(visitor, 0, 640, 480) });
+  await page.goto(await share());
+  await guest.click("small.png");
+  await shows("small.png");
 
   const small = asked(guest, "small");
   await page.goto(await share({ downloads_max: 2 }));

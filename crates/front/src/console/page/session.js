@@ -82,6 +82,8 @@ export function setVisitor(next) {
   listeners.forEach(listener => listener());
 }
 
+export const isVisitor = () => visitor !== null;
+
 /** @returns {Session | null} the session, if somebody has signed in and it has not ended. Its use renews it. */
 export function session() {
   if (visitor) return Date.parse(visitor.expires) > Date.now() ? visitor : null;

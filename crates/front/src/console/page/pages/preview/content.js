@@ -3,11 +3,12 @@
  * somebody opens one in a tab.
  */
 import { html, useEffect, useMemo, useState } from '../../vendor/preact.js';
+import { isVisitor } from '../../session.js';
 import { t } from '../../text.js';
 import { Empty, Icon, Lazy, Trouble, useLoad } from '../../ui.js';
 import { useAddress } from '../files/thumbnail.js';
 import { decodeText } from './encodings.js';
-import { isReduced, Picture } from './picture.js';
+import { isPhoto, isReduced, Picture } from './picture.js';
 import { addressOf, read } from './source.js';
 
 /** @typedef {{ bucket?: string, key: string, name: string, size: number, modified?: string, etag?: string | null, version?: string, earlier?: string, blob?: Blob, isDeleted?: boolean, motion?: Entry }} Entry */
@@ -40,7 +41,8 @@ export function Content({ bucket, file, kind = kindOf(file.name), neighbours = [
   // A blob of the type SVG would have the origin of the page.
   if (!kind || (file.blob && /\.svg$/i.test(file.name))) return html`<${Text} bucket=${bucket} file=${file} />`;
   const original = html`<${Media} ...${{ kind, bucket, file, onTrackEnd }} />`;
-  const shown = isReduced(file) ? html`<${Picture} ...${{ bucket, file, neighbours, original }} />` : original;
+  const fallback = isVisitor() ? html`<${Unshown} bucket=${bucket} file=${file} text=${t('preview.download')} />` : original;
+  const shown = isReduced(file) ? html`<${Picture} ...${{ bucket, file, neighbours, original, fallback }} />` : isPhoto(file) ? fallback : original;
   return file.motion ? html`<${LivePhoto} bucket=${bucket} film=${file.motion}>${shown}<//>` : shown;
 }
 

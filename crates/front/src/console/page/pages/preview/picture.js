@@ -1,12 +1,13 @@
 /** A photo in the size of a screen, which is a tenth of its bytes. Its thumbnail stands in until it is there. */
 import { html, useEffect, useState } from '../../vendor/preact.js';
+import { isVisitor } from '../../session.js';
 import { t } from '../../text.js';
-import { Icon, useLoad } from '../../ui.js';
+import { Icon, Trouble, useLoad } from '../../ui.js';
 import { fetchPicture, hasThumbnail, keep, PASSING, pictureId, thumbnails, useAddress } from '../files/thumbnail.js';
 
 /** @typedef {import('./content.js').Entry} Entry */
 
-/** These formats can be transparent or animated, so files up to this size are shown as they are. */
+/** These formats can be transparent or animated, so files up to this size are shown as they are. Not to visitors: they can have a location. */
 const [DRAWING, ORIGINAL_BYTES_MAX] = [/\.(avif|bmp|png|webp)$/i, 2 << 20];
 
 /** Most browsers cannot decode these formats. */
@@ -17,8 +18,11 @@ const KEPT = 12;
 /** @type {Map<string, Promise<Blob>>} */
 const pictures = new Map();
 
+/** Whether a file is a picture that should not be shown as it is. @param {Entry} file */
+export const isPhoto = file => !file.blob && (/\.(hei[cf]|jpe?g|tiff?)$/i.test(file.key) || ((file.size > ORIGINAL_BYTES_MAX || isVisitor()) && DRAWING.test(file.key)));
+
 /** Whether a smaller picture is shown in place of a file. @param {Entry} file */
-export const isReduced = file => hasThumbnail(file) && !file.blob && (/\.(hei[cf]|jpe?g|tiff?)$/i.test(file.key) || (file.size > ORIGINAL_BYTES_MAX && DRAWING.test(file.key)));
+export const isReduced = file => hasThumbnail(file) && isPhoto(file);
 
 /** @param {string} bucket @param {Entry} file */
 function load(bucket, file) {
@@ -40,9 +44,10 @@ function Converted({ bucket, file, smaller }) {
  * @param {string} properties.bucket
  * @param {Entry} properties.file
  * @param {Entry[]} properties.neighbours are loaded in advance
- * @param {any} properties.original shows the file itself: on request, or if the server makes no picture of it
+ * @param {any} properties.original shows the file itself, on request
+ * @param {any} properties.fallback is shown if the server makes no picture
  */
-export function Picture({ bucket, file, neighbours, original }) {
+export function Picture({ bucket, file, neighbours, original, fallback }) {
   const id = pictureId(bucket, file);
   const [isFull, setFull] = useState(false);
   const { data, error } = useLoad(async signal => {
@@ -52,7 +57,7 @@ export function Picture({ bucket, file, neighbours, original }) {
   }, []);
   useEffect(() => void ((data || error) && neighbours.filter(isReduced).forEach(file => load(bucket, file))), [data, error]);
   const address = useAddress(data ?? thumbnails.get(id));
-  if (error) return original;
+  if (error) return isVisitor() && error.code !== 'InvalidRequest' ? html`<${Trouble} error=${error} />` : fallback;
   if (!address) return html`<p class="loading">${t('common.loading')}</p>`;
   const full = FOREIGN.test(file.key) ? html`<${Converted} bucket=${bucket} file=${file} smaller=${address} />` : original;
   return html`<div class="photo">
