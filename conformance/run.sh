@@ -21,7 +21,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 quick=(boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console)
-full=("${quick[@]}" model/repeats bad-days webdav start thumbnails temporary permissions directories guides restic backups terraform sdk-js sdk-go sdk-java sdk-rust spark)
+full=("${quick[@]}" model/repeats bad-days webdav start file-systems thumbnails temporary permissions directories guides restic backups terraform sdk-js sdk-go sdk-java sdk-rust spark)
 
 suites=()
 for argument in "$@"; do

@@ -131,6 +131,10 @@ mail_server() { # for the long run of the console
     setup/install.sh /usr/lib/python3/dist-packages/aiosmtpd:python3-aiosmtpd || say "going on without a mail server"
 }
 
+chinese_font() { # for screenshots, which would otherwise have empty boxes
+    setup/install.sh '/usr/share/fonts/opentype/noto/NotoSansCJK-*:fonts-noto-cjk'
+}
+
 java_sdk() {
     local sources=(conformance/sdk-java/pom.xml conformance/sdk-java/src/main/java/*.java)
     [ -d "$cache/sdk-java/lib" ] && unchanged "$cache/sdk-java.stamp" "${sources[@]}" && return
@@ -197,7 +201,8 @@ need() { # need SUITE: what the suite of this name calls
     directories | guides) python_clients; minio_client; minio_server ;;
     restic) python_clients; restic_client ;;
     backups) python_clients; restic_client; backup_programs ;;
-    console) node_packages console conformance/console; browser; [ -n "${CONFORMANCE_QUICK:-}" ] || { second_browser; mail_server; } ;;
+    console) node_packages console conformance/console; browser; [ -n "${CONFORMANCE_QUICK:-}" ] || { second_browser; mail_server; }
+        [ -z "${CONSOLE_SHOTS:-}" ] || chinese_font ;;
     console-lint) node_packages console conformance/console ;;
     sdk-js) node_packages sdk-js conformance/sdk-js ;;
     azurite) node_packages azurite setup/azurite ;;
@@ -206,7 +211,7 @@ need() { # need SUITE: what the suite of this name calls
     sdk-java) java_sdk ;;
     sdk-rust) rust_sdk ;;
     spark) python_clients; spark_client ;;
-    races | thumbnails) setup/install.sh python3:python3 ;;
+    races | thumbnails | file-systems) setup/install.sh python3:python3 ;;
     go) go_toolchain ;;
     *) say "there is no client of the name $1"; exit 2 ;;
     esac

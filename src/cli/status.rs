@@ -153,6 +153,7 @@ fn protection_facts(report: &ProtectionReport) -> Vec<(&'static str, String)> {
         None => format!("unknown (data: not counted yet, metadata: {metadata})"),
     };
     let mut facts = vec![("may fail", tolerance)];
+    facts.extend(report.hazard.map(|hazard| ("hazard", hazard.text().to_owned())));
     facts.extend(report.pools.iter().map(|pool| ("space", pool.summary(human::size))));
     let groups = report.blobs_by_scheme.iter().filter(|group| group.blobs > 0);
     let mut groups: Vec<String> =

@@ -162,6 +162,7 @@ STEPS = [
     clients("aws-cli", EXTRA),
     clients("rclone", EXTRA, packages=("fusermount3:fuse3",)),
     clients("start", EXTRA),
+    clients("file-systems", EXTRA, packages=("mergerfs:mergerfs", "bindfs:bindfs")),
     clients("thumbnails", EXTRA, packages=("vips:libvips-tools", "ffmpeg:ffmpeg", "exiftool:libimage-exiftool-perl", "strace:strace",
                                           "lowriter:libreoffice-writer", "localc:libreoffice-calc", "loimpress:libreoffice-impress",
                                           "lomath:libreoffice-math", "pdftotext:poppler-utils")),

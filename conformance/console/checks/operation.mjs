@@ -1,6 +1,6 @@
 // Pages for operators: what is missing, backups, the second site, settings and logs.
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fillIn, personWith, signIn } from "../accounts.mjs";
 import { guestAt, submit } from "../guest.mjs";
@@ -29,9 +29,20 @@ async function overviewSays(visitor, verdict, missing) {
 
 const UNPROTECTED = "Your data is not fully protected";
 
+/** The type of that file system in `statfs(2)`. */
+const TMPFS = 0x01021994;
+
+/** Shows the page the status of a server whose volumes have disks of their own, which those of a check never have. @param {Visitor} visitor */
+const onOwnDisks = ({ page }) => page.route("**/admin/v1/status", async (route) => {
+  const response = await route.fetch();
+  const status = await response.json();
+  await route.fulfill({ response, json: { ...status, protection: { ...status.protection, hazard: null } } });
+});
+
 /** @param {Visitor} root @param {Server} server */
 async function newServer(root, server) {
   const watcher = await signIn(root, server, await personWith(server, "holdall:GetStatus"));
+  await onOwnDisks(watcher);
   await overviewSays(watcher, UNPROTECTED, ["Only one disk", "No backup", "No mail server"]);
   await assert.rejects(server.api("POST", "admin/v1/mail/test", { to: "ann@example.com" }), /409.*mail\.server/);
 }
@@ -40,7 +51,9 @@ async function newServer(root, server) {
 async function backups(root, server) {
   const location = join(server.folder, "backups");
   await server.bucket("saved", { file: "12345" });
-  await overviewSays(root, UNPROTECTED, ["No backup", "No mail server"]);
+  const hazard = statfsSync(server.folder).type === TMPFS ? "A volume is in memory" : "Volumes share a disk";
+  await overviewSays(root, UNPROTECTED, [hazard, "No backup", "No mail server"]);
+  await onOwnDisks(root);
   await root.page.getByRole("link", { name: "No backup" }).click();
   await root.click("Set up a backup");
   await root.page.getByLabel("Schedule").selectOption("Only once");

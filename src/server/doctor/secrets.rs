@@ -7,6 +7,7 @@ use super::Diagnosis;
 use crate::server::credentials;
 use holdall_core::config::Loaded;
 use holdall_core::config::Origin;
+use holdall_core::sys::disk::lacks_modes;
 use holdall_core::sys::disk::mode_of;
 
 /// Permissions of the group and of all other users.
@@ -34,8 +35,12 @@ pub(super) fn examine(loaded: &Loaded) -> Vec<Diagnosis> {
 fn accessible(path: PathBuf, users: u32, wanted: &str) -> Option<Diagnosis> {
     let mode = mode_of(&path)?;
     (mode & users != 0).then(|| {
-        let path = path.display();
+        let (is_fixed, path) = (path.parent().is_some_and(lacks_modes), path.display());
         let problem = format!("{path} contains secrets, and other users can access it (mode {mode:04o})");
-        Diagnosis::error("credentials", problem, format!("chmod {wanted} {path}"))
+        let change = match is_fixed {
+            true => "mount its file system with umask=077 or the like".to_owned(),
+            false => format!("chmod {wanted} {path}"),
+        };
+        Diagnosis::error("credentials", problem, change)
     })
 }

@@ -52,6 +52,7 @@ use crate::sys::disk::FileLock;
 use crate::sys::disk::FileStat;
 use crate::sys::disk::NewFile;
 use crate::sys::disk::Space;
+use crate::sys::disk::is_in_memory;
 use crate::sys::disk::is_temporary;
 use crate::sys::disk::minio_data_around;
 use crate::sys::failpoint::failpoint;
@@ -128,6 +129,7 @@ pub struct Volume {
     has_direct_writes: Arc<AtomicBool>,
     /// Device number of the file system, if it is known.
     device: Option<String>,
+    is_in_memory: bool,
     /// Directory of a MinIO server that contained the volume when it was opened.
     minio_around: Option<PathBuf>,
     /// Lock that keeps other processes from opening the volume.
@@ -179,6 +181,7 @@ impl Volume {
             slow_flushes: None,
             has_direct_writes: Arc::new(AtomicBool::new(true)),
             device: device_number(root),
+            is_in_memory: is_in_memory(root),
             minio_around: minio_data_around(root),
             _lock: None,
         }
@@ -228,6 +231,12 @@ impl Volume {
     #[doc(hidden)]
     pub fn device(&self) -> Option<&str> {
         self.device.as_deref()
+    }
+
+    /// Returns whether a restart of the machine empties the volume.
+    #[doc(hidden)]
+    pub const fn is_in_memory(&self) -> bool {
+        self.is_in_memory
     }
 
     /// Returns the directory of a MinIO server that contained the volume when it was opened.

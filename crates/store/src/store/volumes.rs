@@ -55,6 +55,13 @@ impl<'a> Volumes<'a> {
         self.store.local_volumes.members().slot(id)?.volume()?.device().map(str::to_owned)
     }
 
+    /// Returns whether a restart of the machine empties a volume.
+    #[doc(hidden)]
+    pub fn is_in_memory(self, id: VolumeId) -> bool {
+        let members = self.store.local_volumes.members();
+        members.slot(id).and_then(|slot| slot.volume()).is_some_and(|volume| volume.is_in_memory())
+    }
+
     /// Returns a sentence for each volume that lay inside the data of a MinIO server when it was opened.
     #[doc(hidden)]
     pub fn inside_minio(self) -> Vec<String> {

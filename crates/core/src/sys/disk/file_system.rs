@@ -39,17 +39,21 @@ impl FileSystem {
     pub fn observe(directory: &Path) -> std::io::Result<Self> {
         let existing = nearest_existing(directory);
         let space = rustix::fs::statvfs(existing)?;
-        let kind = rustix::fs::statfs(existing)?.f_type as u64;
         let device = std::fs::metadata(existing)?.dev();
         Ok(Self {
             device,
             disk: disk_of(device),
             inodes: space.f_files,
             free_inodes: space.f_favail,
-            is_in_memory: IN_MEMORY.contains(&(kind & 0xffff_ffff)),
+            is_in_memory: is_in_memory(existing),
             has_direct_io: has_direct_io(directory),
         })
     }
+}
+
+/// Returns whether a path is on a file system whose files are lost at a restart of the machine.
+pub fn is_in_memory(path: &Path) -> bool {
+    rustix::fs::statfs(path).is_ok_and(|system| IN_MEMORY.contains(&(system.f_type as u64 & 0xffff_ffff)))
 }
 
 /// Returns the name of the disk with this device number. A partition belongs to the disk above it.
@@ -91,7 +95,17 @@ fn has_direct_io(directory: &Path) -> Option<bool> {
 /// Checks that this process can create files in a directory. If it does not exist, its nearest existing ancestor
 /// counts.
 pub fn check_writable(directory: &Path) -> std::io::Result<()> {
-    Ok(rustix::fs::access(nearest_existing(directory), Access::WRITE_OK | Access::EXEC_OK)?)
+    for path in
+        directory.ancestors().map(|path| if path.as_os_str().is_empty() { Path::new(".") } else { path })
+    {
+        match std::fs::symlink_metadata(path) {
+            // It is unknown where `..` leads from a directory that does not exist.
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound && path.file_name().is_some() => {}
+            // With the dot, anything but a directory fails.
+            _ => return Ok(rustix::fs::access(path.join("."), Access::WRITE_OK | Access::EXEC_OK)?),
+        }
+    }
+    Err(std::io::ErrorKind::NotFound.into())
 }
 
 fn nearest_existing(path: &Path) -> &Path {

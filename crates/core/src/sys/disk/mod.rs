@@ -24,6 +24,7 @@ use crate::base::Timestamp;
 
 pub use file_system::FileSystem;
 pub use file_system::check_writable;
+pub use file_system::is_in_memory;
 pub use file_system::mode_of;
 pub use lock::FileLock;
 pub use log_file::LogFile;
@@ -33,6 +34,7 @@ pub use minio_data::minio_data_around;
 pub use minio_data::resolve_links;
 pub use private::create_private_file;
 pub use private::is_readable_by_others;
+pub use private::lacks_modes;
 pub use private::read_private_file;
 pub use private::replace_private_file;
 pub use private::would_lock_out_owner;

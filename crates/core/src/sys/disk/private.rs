@@ -27,7 +27,12 @@ pub fn create_private_file(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let linked = std::fs::hard_link(&temporary, path);
     // The temporary file is removed even if the link failed, so that no second copy of a secret remains.
     std::fs::remove_file(&temporary)?;
-    linked?;
+    linked.map_err(|error| match error.kind() {
+        io::ErrorKind::PermissionDenied | io::ErrorKind::Unsupported => io::Error::other(format!(
+            "its file system has no hard links, as FAT and exFAT have none: {error}"
+        )),
+        _ => error,
+    })?;
     sync_parent(path)
 }
 
@@ -70,8 +75,20 @@ pub fn is_readable_by_others(path: &Path) -> io::Result<bool> {
     Ok(metadata.permissions().mode() & others != 0)
 }
 
+/// Returns whether other users can read each new file in a directory, whatever its mode is. Mounts of SMB, NTFS and FUSE can do that.
+#[expect(clippy::disallowed_methods, reason = "this is the only module that calls the file system")]
+pub fn lacks_modes(directory: &Path) -> bool {
+    let path = directory.join(format!(".holdall-mode-{}.probe", std::process::id()));
+    // A killed process can have had the same id.
+    let _ = std::fs::remove_file(&path);
+    let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path);
+    let mode = file.and_then(|file| file.metadata()).map(|metadata| metadata.permissions().mode());
+    let _ = std::fs::remove_file(&path);
+    mode.is_ok_and(|mode| mode & 0o077 != 0)
+}
+
 /// Reads a complete small text file; `None` if it does not exist. Fails with `PermissionDenied` if other users can
-/// read or change it.
+/// read or change it, and `chmod` would prevent that.
 pub fn read_private_file(path: &Path) -> io::Result<Option<String>> {
     let mut file = match File::open(path) {
         Ok(file) => file,
@@ -79,7 +96,7 @@ pub fn read_private_file(path: &Path) -> io::Result<Option<String>> {
         Err(error) => return Err(error),
     };
     let mode = file.metadata()?.permissions().mode();
-    if mode & 0o077 != 0 {
+    if mode & 0o077 != 0 && !path.parent().is_some_and(lacks_modes) {
         let message = format!("others than its owner may use it (mode {:04o})", mode & 0o7777);
         return Err(io::Error::new(io::ErrorKind::PermissionDenied, message));
     }

@@ -140,3 +140,18 @@ fn an_existing_private_file_is_not_replaced() {
     assert_eq!(read_private_file(&path).unwrap().as_deref(), Some("first"));
     assert_eq!(RealDisk.list(directory.path()).unwrap().len(), 1);
 }
+
+#[test]
+fn only_a_directory_or_a_path_that_can_become_one_is_writable() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name);
+    std::os::unix::fs::symlink(std::env::current_exe().unwrap(), path("program")).unwrap();
+    std::os::unix::fs::symlink(path("nothing"), path("dangling")).unwrap();
+    std::fs::create_dir(path("old")).unwrap();
+    for name in ["old", "new", "old/new/new"] {
+        check_writable(&path(name)).unwrap();
+    }
+    for name in ["program", "program/new", "dangling", "dangling/new", "new/../old/new", &"n".repeat(300)] {
+        assert!(check_writable(&path(name)).is_err(), "{name}");
+    }
+}

@@ -12,6 +12,7 @@ use crate::local::VolumeSlot;
 use crate::resources::Error;
 use crate::sys::disk::Disk;
 use crate::sys::disk::create_private_file;
+use crate::sys::disk::is_readable_by_others;
 use crate::sys::disk::read_text_file;
 use crate::sys::disk::remove_tree;
 use crate::sys::timer;
@@ -31,8 +32,13 @@ impl Membership {
         let files = self.private_files.lock().clone();
         files.into_iter().try_for_each(|file| {
             on_volume(slot, &format!("keep {}", file.name), move |volume| {
-                match create_private_file(&volume.root().join(file.name), file.text.as_bytes()) {
+                let path = volume.root().join(file.name);
+                match create_private_file(&path, file.text.as_bytes()) {
                     Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
+                    Ok(()) if is_readable_by_others(&path).unwrap_or(false) => {
+                        tracing::warn!(file = %path.display(), "the file system keeps no modes, so other users can access this secret");
+                        Ok(())
+                    }
                     written => written,
                 }
             })

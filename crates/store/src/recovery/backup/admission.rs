@@ -25,6 +25,7 @@ use crate::recovery::fence::Fence;
 use crate::recovery::refuse;
 use crate::s3::name::ObjectKey;
 use crate::store::Error;
+use crate::sys::disk;
 use crate::sys::disk::resolve_links;
 use crate::sys::timer;
 
@@ -41,6 +42,7 @@ impl Backups<'_> {
         takes_over: bool,
     ) -> Result<Repository, RecoveryError> {
         self.check_outside(target).await?;
+        self.check_writable(target).await?;
         let machine = self.store.machine();
         let repository = match Repository::open(target, &machine).await {
             Err(RecoveryError::Unknown(missing)) if is_known && !takes_over => {
@@ -186,6 +188,19 @@ impl Backups<'_> {
             }
         };
         place.map_or(Ok(()), |place| refuse(format!("{name} is inside {place}, and would be lost with it")))
+    }
+
+    /// Refuses a folder in which the server can create no file.
+    async fn check_writable(self, target: &BackupTarget) -> Result<(), RecoveryError> {
+        let TargetFiles::Folder(root, threads) = TargetFiles::new(target, self.store.machine().clock)? else {
+            return Ok(());
+        };
+        match threads.run(move || disk::check_writable(&root)).await? {
+            Ok(()) => Ok(()),
+            Err(error) => {
+                refuse(format!("the server cannot write to the folder {}: {error}", target.location))
+            }
+        }
     }
 
     /// Returns whether a file that is written to the target appears in this store. A server can have any number of addresses.

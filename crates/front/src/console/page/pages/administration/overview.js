@@ -71,7 +71,7 @@ function gaps({ protection, recovery, volumes }) {
   const needsBackup = recovery && (recovery.site?.role ?? 'primary') === 'primary';
   const backup = plans.some(plan => plan.last) ? !plans.some(plan => plan.every) && 'schedule' : 'backup';
   const disks = volumes.length === 1 ? 'disks' : protection?.tolerance === 0 && 'copies';
-  return [[protection && disks, 'volumes'], [needsBackup && backup, 'backups'], [!settings.mail && 'mail', 'mail']].filter(([name]) => name);
+  return [[protection?.hazard, 'volumes'], [protection && disks, 'volumes'], [needsBackup && backup, 'backups'], [!settings.mail && 'mail', 'mail']].filter(([name]) => name);
 }
 
 /** Faults come first. Without any, the deployment is still not fine while one event can destroy its data. @param {{ status: any }} properties */
