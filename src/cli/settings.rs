@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use holdall_core::config::Loaded;
 use holdall_core::config::MINIO_VARIABLES;
 use holdall_core::config::Sources;
+use holdall_core::config::acme::GivenAcme;
 use holdall_core::config::unquoted;
 use holdall_core::sys::machine;
 use holdall_core::sys::machine::Machine;
@@ -53,13 +54,27 @@ fn file_of_environment() -> Option<PathBuf> {
     Some(meant.unwrap_or(path)).filter(|path| !path.as_os_str().is_empty())
 }
 
+/// Loads the settings for a command that opens no listener.
+pub(super) fn for_stopped_server(
+    file: Option<&PathBuf>,
+    flags: Vec<(&'static str, Vec<String>)>,
+    machine: &Machine,
+) -> anyhow::Result<Loaded> {
+    let mut loaded = holdall_core::config::load(&without_listener(file, flags), machine)?;
+    // The public URL that ACME needs can be on the command line of the server.
+    if loaded.config.site.public_url.is_none() {
+        loaded.config.acme = GivenAcme::default();
+    }
+    Ok(loaded)
+}
+
 /// Returns the checked settings for a command that opens the storage as a server does, and prepares the process for it.
 pub(super) fn for_storage(
     file: Option<&PathBuf>,
     flags: Vec<(&'static str, Vec<String>)>,
 ) -> anyhow::Result<Loaded> {
     let machine = Machine::observe();
-    let mut loaded = holdall_core::config::load(&without_listener(file, flags), &machine)?;
+    let mut loaded = for_stopped_server(file, flags, &machine)?;
     let state_directories = holdall_core::config::default_state_directories(|name| std::env::var(name).ok());
     loaded.config.storage.state_directories.extend(state_directories);
     loaded.config.check(&machine)?;

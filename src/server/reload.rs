@@ -41,6 +41,12 @@ impl SettingsReloader {
             }
         };
         newer.warnings.iter().chain(&report.warnings).for_each(|line| tracing::warn!("{line}"));
+        // `listen.trusted_proxies` applies at once, but also turns ACME off.
+        if self.in_force.config.uses_tls() && !newer.config.uses_tls() {
+            tracing::warn!(
+                "with these settings, the server serves plain HTTP after a restart (docs/guides/public-url.md)"
+            );
+        }
         let changed = self.in_force.changed(&newer, &self.machine);
         let (live, others): (Vec<&Setting>, Vec<&Setting>) =
             changed.into_iter().partition(|setting| setting.is_live);

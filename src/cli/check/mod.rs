@@ -93,7 +93,7 @@ impl StoppedArgs {
     /// Returns the settings with the layout that the volumes should have, and as they were given.
     pub(super) fn load(&self) -> anyhow::Result<(Config, config::Loaded)> {
         let machine = Machine::observe();
-        let loaded = config::load(&settings::without_listener(self.config.as_ref(), self.flags()), &machine)?;
+        let loaded = settings::for_stopped_server(self.config.as_ref(), self.flags(), &machine)?;
         loaded.config.check(&machine)?;
         if let Some(problem) = loaded.config.parity_problem() {
             anyhow::bail!(problem);

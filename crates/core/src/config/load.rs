@@ -124,7 +124,7 @@ fn read_environment(loaded: &mut Loaded, environment: &[(String, String)]) -> Ve
     let mut problems = Vec::new();
     for (name, text) in environment.iter().filter(|(name, _)| !name.starts_with(minio_variables::PREFIX)) {
         let Some(setting) = variable::setting_of(name) else {
-            report_unknown(loaded, name);
+            report_unknown(loaded, name, text);
             continue;
         };
         let entry = (name.as_str(), text.as_str());
@@ -146,8 +146,8 @@ fn read_environment(loaded: &mut Loaded, environment: &[(String, String)]) -> Ve
 
 /// Reports a variable that is no setting. Only a name that is similar to one gets a warning: commands, build scripts and cluster
 /// managers have variables with the same prefix.
-fn report_unknown(loaded: &mut Loaded, variable: &str) {
-    if minio_variables::is_of_service(variable) {
+fn report_unknown(loaded: &mut Loaded, variable: &str, text: &str) {
+    if minio_variables::is_of_service(variable, text) {
         return;
     }
     let names: Vec<String> = SETTINGS.iter().flat_map(variable::names).collect();

@@ -10,7 +10,7 @@ use percent_encoding::utf8_percent_encode;
 
 use super::EventTarget;
 use super::event_parameters::switch;
-use super::minio_variables::is_of_service;
+use super::minio_variables::is_like_service;
 
 /// Beginning of the names of all these variables.
 pub(super) const PREFIX: &str = "MINIO_NOTIFY_";
@@ -88,7 +88,7 @@ pub(super) fn read(
         let (kind, rest) = rest.split_once('_').unwrap_or((rest, ""));
         if KINDS.iter().any(|known| known.0 == kind) || OTHER_KINDS.iter().any(|known| known.0 == kind) {
             by_kind.entry(kind).or_default().push((rest, text.trim()));
-        } else if !is_of_service(name) {
+        } else if !is_like_service(name) {
             problems.push(format!("{name} names no kind of target; correct or remove it"));
         }
     }
@@ -146,7 +146,7 @@ fn group<'a>(
         let owner = targets.iter().find(|target| name.ends_with(&format!("_{}", target.id)));
         if owner.is_none() && readings().next().is_some() {
             warnings.push(format!("{variable} is ignored: no {PREFIX}{kind}_ENABLE has the same id"));
-        } else if !is_of_service(&variable) {
+        } else if !is_like_service(&variable) {
             problems.push(format!("{variable} is not a variable of a target; correct or remove it"));
         }
     }

@@ -87,8 +87,8 @@ const INSTEAD: [(&str, &str); 19] = [
     ("MINIO_OPTS", "put its options on the command line of `holdall server`"),
     ("MINIO_COMPRESSION_", COMPRESSION),
     ("MINIO_COMPRESS", COMPRESSION),
-    ("MINIO_SERVER_URL", "the server does not need to know its URL"),
-    ("MINIO_BROWSER_REDIRECT_URL", "the console does not need to know its URL"),
+    ("MINIO_SERVER_URL", "HOLDALL_PUBLIC_URL sets one URL for S3 and the console"),
+    ("MINIO_BROWSER_REDIRECT_URL", "HOLDALL_PUBLIC_URL sets one URL for S3 and the console"),
     ("MINIO_BROWSER_", "the console has no such setting"),
     ("MINIO_ETCD_", "users are stored with the objects"),
     ("MINIO_UPDATE", "updates come with packages and images"),
@@ -107,8 +107,8 @@ pub(super) fn apply(loaded: &mut Loaded, variables: &[(String, String)]) -> Vec<
         loaded.warnings.push(format!("{ENVIRONMENT_FILE} has no effect: there is no file {path}"));
     }
     problems.extend(sign_in::read(loaded, variables));
-    let names = variables.iter().map(|(name, _)| name.as_str()).filter(|name| !sign_in::is_variable(name));
-    loaded.warnings.extend(names.filter(|name| !is_known(name)).map(without_effect));
+    let unused = variables.iter().filter(|(name, text)| !sign_in::is_variable(name) && !is_known(name, text));
+    loaded.warnings.extend(unused.map(|(name, _)| without_effect(name)));
     problems
 }
 
@@ -230,19 +230,32 @@ pub(super) fn with_file(
     Ok(variables)
 }
 
-/// Returns whether Kubernetes describes a service with this variable. It does so if the name of the service begins with `minio`.
-pub(super) fn is_of_service(name: &str) -> bool {
+/// Returns whether Kubernetes can describe a service with this name. It does so if the name of the service begins with `minio`.
+pub(super) fn is_like_service(name: &str) -> bool {
     ["_SERVICE_HOST", "_PORT"].iter().any(|end| name.ends_with(end))
         || ["_SERVICE_PORT", "_PORT_"].iter().any(|part| name.contains(part))
 }
 
+/// Returns whether a variable describes a service. Kubernetes sets `NAME_PORT` to a URL, and a person to a number.
+pub(super) fn is_of_service(name: &str, text: &str) -> bool {
+    let has_number =
+        name.split("_PORT_").skip(1).any(|rest| rest.starts_with(|it: char| it.is_ascii_digit()));
+    has_number
+        || name.ends_with("_SERVICE_HOST")
+        || name.contains("_SERVICE_PORT")
+        || name.ends_with("_PORT") && text.contains("://")
+}
+
 /// Returns whether a variable has a meaning here, or is none of MinIO's settings.
-fn is_known(name: &str) -> bool {
+fn is_known(name: &str, text: &str) -> bool {
     let is_setting = meanings().any(|(known, ..)| known == name)
         || minio_root::is_variable(name)
         || layout::is_minio_variable(name)
         || [SCHEME, DISTRIBUTED].contains(&name);
-    is_setting || is_of_service(name) || name == ENVIRONMENT_FILE || name.starts_with(minio_targets::PREFIX)
+    is_setting
+        || is_of_service(name, text)
+        || name == ENVIRONMENT_FILE
+        || name.starts_with(minio_targets::PREFIX)
 }
 
 fn without_effect(name: &str) -> String {

@@ -137,3 +137,13 @@ fn only_a_matching_pair_of_quotation_marks_is_removed() {
         assert_eq!(unquoted(text), expected, "{text}");
     }
 }
+
+#[test]
+fn a_port_that_a_person_has_set_is_reported() {
+    let reports = |name| {
+        let loaded = loaded(&[(name, "587")]).unwrap();
+        loaded.notes.len() + loaded.warnings.len()
+    };
+    assert_eq!(["HOLDALL_PORT", "HOLDALL_MAIL_PORT", "HOLDALL_PORT_S3", "MINIO_PORT"].map(reports), [1; 4]);
+    assert_eq!(["HOLDALL_SERVICE_PORT", "HOLDALL_PORT_587_TCP_PORT"].map(reports), [0; 2]);
+}
