@@ -65,7 +65,7 @@ pub(super) async fn send_test(request: &AdminRequest<'_>) -> Result<HttpResponse
 
 async fn describe(queue: MailQueue<'_>) -> Result<MailDocument, AdminError> {
     let configured = queue.site().is_some();
-    let waiting = if configured { queue.waiting().await?.len() } else { 0 };
+    let waiting = queue.waiting().await?.len();
     let history = queue.history().await?;
     let (last_failed, last_error) = history.last_failure.unzip();
     Ok(MailDocument {
