@@ -4,22 +4,24 @@ use super::Server;
 use super::file_history::moment;
 use super::files::Person;
 
-/// Sends requests: `+KEY` writes `size` bytes, `0KEY` none, `-KEY` deletes, and `FROM>TO` renames.
+/// Sends requests: `+KEY` writes `size` bytes, `*KEY` does so as the root user, `-KEY` deletes, and `FROM>TO` renames.
 async fn play(person: &Person<'_>, steps: &str, size: u64) {
     for step in steps.split(' ') {
         match (step.split_at(1), step.split_once('>')) {
             (_, Some((from, to))) => person.rename_over(from, to).await,
             (("-", key), _) => person.remove(key).await,
-            ((sign, key), _) => {
-                assert_eq!(person.save(key, if sign == "+" { size } else { 0 }).await, 200, "{steps}");
+            (("*", key), _) => {
+                let (path, body) = (format!("/{}/{key}", person.home), vec![0; size as usize]);
+                assert_eq!(person.server.send("PUT", &path, &[], &body).await.status, 200, "{steps}");
             }
+            ((_, key), _) => assert_eq!(person.save(key, size).await, 200, "{steps}"),
         }
         moment(person.server).await;
     }
 }
 
 #[actix_rt::test]
-async fn a_document_outlasts_thinning_under_any_temporary_name() {
+async fn a_document_of_another_person_outlasts_thinning_under_any_temporary_name() {
     const SIZE: u64 = 77;
     for steps in [
         "doc>c.tmp -c.tmp +c.tmp -c.tmp",
@@ -33,8 +35,8 @@ async fn a_document_outlasts_thinning_under_any_temporary_name() {
     ] {
         let server = Server::new();
         let ada = server.registered("ada", 1000).await;
-        play(&ada, "+old", 1).await;
-        play(&ada, "+doc", SIZE).await;
+        play(&ada, "*old *doc -doc", 1).await;
+        play(&ada, "*doc", SIZE).await;
         play(&ada, steps, 2).await;
         play(&ada, &["+other"; 15].join(" "), 200).await;
         let store = &server.fixture.store;
@@ -46,14 +48,12 @@ async fn a_document_outlasts_thinning_under_any_temporary_name() {
 }
 
 #[actix_rt::test]
-async fn saves_with_empty_files_or_unique_names_do_not_fill_the_trash() {
+async fn saves_through_unique_names_or_by_several_people_do_not_fill_the_trash() {
     for steps in [
-        "d>d~ 0d +d",
-        "d>d.bak 0d +d -d.bak",
-        "-d.bak d>d.bak 0d +d",
-        "+d.Ab# d.Ab#>d",
-        "+#.tmp d>o#.tmp #.tmp>d -d.bak o#.tmp>d.bak",
+        "+sedAb# d>d.bak sedAb#>d",
+        "+.d.Ab# d>d~ .d.Ab#>d",
         "+d.bak.Ab# d.bak.Ab#>d.bak +d -d.bak",
+        "d>d.bak *d -d.bak",
     ] {
         let server = Server::new();
         let ada = server.registered("ada", 1000).await;

@@ -24,6 +24,7 @@ use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::store::Error;
+use crate::store::authors::AuthorRole;
 
 /// A change that the history can do without.
 pub(super) struct Dispensable {
@@ -35,29 +36,20 @@ pub(super) struct Dispensable {
     heir: Option<(TrashEntry, TrashId)>,
 }
 
-/// Returns whether a key is another one with a suffix, as the temporary file of Qt and `mkstemp` is.
-fn has_suffix(key: &str, other: &str) -> bool {
-    key.strip_prefix(other).is_some_and(|suffix| suffix.starts_with('.') && !suffix.contains('/'))
-}
-
-/// Returns whether an entry has content that people can miss. Some clients create each file empty first.
-fn is_version(entry: &TrashEntry) -> bool {
-    entry.name.id.kind.has_content() && entry.version.record.head.size > 0
-}
-
 impl KeyHistory {
-    /// Returns whether a file that has left this key with these entries is a document, and not one of many saves: it has
-    /// earlier versions, or it is the oldest content of the key. `to` is its next key.
-    fn is_document(&self, entries: &[&TrashEntry], to: &str) -> bool {
-        let Some((departure, earlier)) = entries.split_last().filter(|_| !is_temporary(self.key())) else {
-            return false;
+    /// Returns whether a rename has taken the oldest version of a document from this key. `arrival` is its entry at the next key.
+    ///
+    /// Programs rename files with ordinary names too: a new one that they have just written, or each version in turn.
+    fn has_lost_original(&self, departure: &TrashEntry, arrival: &TrashEntry) -> bool {
+        let (content, id) = (&departure.version.record, departure.name.id);
+        let is_own_and_new = id.at.distance(content.head.modified) <= SAVE_TIME
+            && AuthorRole::Writer.read(content) == AuthorRole::Actor.read(&arrival.version.record);
+        let is_older_version = |it: &TrashEntry| {
+            it.name.id < id
+                && it.name.id.kind == TrashKind::Renamed
+                && it.version.record.head.modified <= content.head.modified
         };
-        let (at, written) = (departure.name.id, departure.version.record.head.modified);
-        let is_new_save = has_suffix(self.key(), to) && at.at.distance(written) <= SAVE_TIME;
-        let is_older =
-            |it: &TrashEntry| it.name.id < at && is_version(it) && it.version.record.head.modified <= written;
-        earlier.iter().any(|it| is_version(it))
-            || is_version(departure) && !is_new_save && !self.entries.iter().any(is_older)
+        !is_temporary(self.key()) && !is_own_and_new && !self.entries.iter().any(is_older_version)
     }
 
     /// Returns changes that can be dropped independently of each other.
@@ -105,8 +97,7 @@ impl KeyHistory {
     fn superseded(&self, index: usize, now: Timestamp) -> Option<Dispensable> {
         let (earlier, kind) = (&self.entries[index], |entry: &TrashEntry| entry.name.id.kind);
         // A file with a name of its own is no mere save, so one that was renamed over another stays.
-        let key = &earlier.name.key;
-        let is_save = |from: &str| is_temporary(from) || is_temporary(key) || has_suffix(from, key);
+        let is_save = |from: &str| is_temporary(from) || is_temporary(&earlier.name.key);
         let belongs_to_next = |entry: &&TrashEntry| {
             earlier.is_removal()
                 && (kind(entry) == TrashKind::Changed || entry.renamed_from().is_some_and(is_save))
@@ -165,25 +156,24 @@ impl Trash<'_> {
     }
 
     /// Returns entries with those at the earlier keys of their content, which keep it too. Returns `None` if the content is more
-    /// than a save: it was a document under a name of its own, was restored, or has had more keys than a save needs.
+    /// than a save: it has versions under a name of its own or was the oldest there, was restored, or has had more keys than a save needs.
     async fn with_earlier_keys(
         self,
         bucket: BucketId,
         entries: &[TrashEntry],
     ) -> Result<Option<Vec<TrashEntry>>, Error> {
-        /// Renames in one save: from a temporary file, to another one, and to a backup file.
-        const RENAMES_MAX: usize = 3;
+        /// Renames in one save: from a temporary file, and to a backup file.
+        const RENAMES_MAX: usize = 2;
         let (mut all, mut next, mut renames) = (entries.to_vec(), 0, 0);
         while let Some(entry) = all.get(next) {
             next += 1;
             let Some(from) = entry.renamed_from() else { continue };
             let history = self.history_at(bucket, from, entry.name.id).await?;
             let earlier = history.entries_of(FileAt::Rename(entry.name.id));
+            let has_past = |it: &&TrashEntry| it.is_restore() || it.is_removal() && !is_temporary(from);
             renames += 1;
-            if renames > RENAMES_MAX
-                || earlier.iter().any(|it| it.is_restore())
-                || history.is_document(&earlier, &entry.name.key)
-            {
+            let is_original = earlier.last().is_some_and(|last| history.has_lost_original(last, entry));
+            if renames > RENAMES_MAX || is_original || earlier.iter().any(has_past) {
                 return Ok(None);
             }
             all.extend(earlier.into_iter().cloned());
