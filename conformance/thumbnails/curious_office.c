@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 int fills(void);
+int overflows(void);
 
 #include "curious.c"
 
@@ -13,6 +14,13 @@ int fills(void) {
     for (int count = 0; count < 250; count++)
         if (write(file, block, sizeof block) < 0) _exit(1);
     return !sleep(30);
+}
+
+/* Asks for more space than there is, and removes all traces at once, as LibreOffice does with a picture that does not fit. */
+int overflows(void) {
+    static char block[8 << 20];
+    int file = open("picture", O_CREAT | O_WRONLY, 0600);
+    return write(file, block, sizeof block) > 0 && !close(file) && !unlink("picture");
 }
 
 void libreofficekit_hook_2(void) {

@@ -285,6 +285,14 @@ def small_machine(_: None) -> None:
                 site.draw("a.jpg", *sides)
                 site.expect("a.jpg", (427, 320))
                 site.expect("a.jpg", large, size="large")
+            # A progressive JPEG needs all its coefficients in memory. That failure must not bind a larger machine.
+            site.draw("b.jpg[interlace,no_subsample]", 6000, 4500)
+            equal(site.thumbnail("b.jpg"), None)
+            site.server.kill()
+            memory.seek(0)
+            memory.write(b"MemTotal: 8388608 kB\nMemAvailable: 8388608 kB\n")
+            site.server.start()
+            true(site.ask("b.jpg"), "there is no thumbnail with more memory")
 
 
 @check("a playlist or picture gets no other file and no server into its thumbnail")
@@ -315,6 +323,17 @@ def sandbox(_: None) -> None:
             free = site.shell(f"cc -o ffmpeg '-DATTEMPT={attempt}' '{HERE}/curious.c'; ./ffmpeg")
             equal(tuple(free[54:57]), WHITE, "the answer without a sandbox")
             site.expect("grey.mp4", (1, 1), WHITE if attempt == "1" else BLACK)
+
+
+@check("the picture of a program that has lacked memory is discarded, and its file is not marked as bad")
+def short_of_memory(_: None) -> None:
+    with gallery() as site:
+        site.shell(f"""cc -o ffmpeg '-DATTEMPT=write(2, "out of memory", 13) > 0' '{HERE}/curious.c'""")
+        equal(site.thumbnail("grey.mp4"), None)
+        (site.folder / "ffmpeg").unlink()
+        site.server.kill()
+        site.server.start()
+        true(site.ask("grey.mp4"), "there is no thumbnail after a restart")
 
 
 @check("an endless program is ended, and its file is not tried again")
@@ -452,26 +471,65 @@ def documents(_: None) -> None:
         equal(site.doctor("previews")[1], [], "the advice")
 
 
-@check("a lack of temporary space fails a conversion, and is not taken for a property of the document")
-def crowded(_: None) -> None:
+def with_small_shm(site: Gallery) -> Callable[[int], bytes]:
+    """Restarts the server with a /dev/shm of 64 MiB. Returns a function that fills this many MiB of it."""
     if os.geteuid():
         raise checks.Skipped("needs root, to mount a small /dev/shm")
     # The folder of the gallery can be in the machine's /dev/shm.
     mount = 'mount -t tmpfs -o size=64m tmpfs "$0/shm"; mkdir -p "$0/shm/${0#/dev/shm/}"; mount --bind "$0" "$0/shm/${0#/dev/shm/}"'
+    site.server.kill()
+    (site.folder / "shm").mkdir()
+    site.server.wrapper = ["unshare", "--mount", "sh", "-ec", f'{mount}; mount --rbind "$0/shm" /dev/shm; exec "$@"', str(site.folder)]
+    site.server.start()
+    return lambda size: site.shell(f"nsenter --mount --target {site.server.process.pid} dd if=/dev/zero of=/dev/shm/filler bs=1M count={size}")
+
+
+def preview_status(site: Gallery, name: str) -> int:
+    site.put(name, (site.folder / name).read_bytes())
+    console = Client(site.console_port, holdall.ACCESS_KEY, holdall.SECRET_KEY, timeout=150)
+    return int(console.request("GET", "/-/thumbnail", {"bucket": "photos", "key": name, "size": "document"})[0])
+
+
+@check("a lack of temporary space fails a conversion, and is not taken for a property of the document")
+def crowded(_: None) -> None:
     with gallery() as site:
-        site.office("--convert-to docx sample.odt")
-        site.server.kill()
-        (site.folder / "shm").mkdir()
-        site.server.wrapper = ["unshare", "--mount", "sh", "-ec", f'{mount}; mount --rbind "$0/shm" /dev/shm; exec "$@"', str(site.folder)]
-        site.server.start()
-        filler = pathlib.Path(f"/proc/{site.server.process.pid}/root/dev/shm/filler")
-        filler.write_bytes(bytes(61 << 20))
-        site.put("sample.docx", (site.folder / "sample.docx").read_bytes())
-        console = Client(site.console_port, holdall.ACCESS_KEY, holdall.SECRET_KEY, timeout=150)
-        equal(console.request("GET", "/-/thumbnail", {"bucket": "photos", "key": "sample.docx", "size": "document"})[0], 503)
+        fill = with_small_shm(site)
+        with zipfile.ZipFile(SAMPLES / "sample.odt") as sample, zipfile.ZipFile(site.folder / "picture.odt", "w") as document:
+            site.shell("vips gaussnoise noise.png 2000 1500 --sigma 60")
+            frame = '<draw:frame svg:width="9cm" svg:height="9cm"><draw:image xlink:href="Pictures/noise.png"/></draw:frame></text:p>'
+            entry = '<manifest:file-entry manifest:full-path="Pictures/noise.png" manifest:media-type="image/png"/></manifest:manifest>'
+            for member in sample.namelist():
+                document.writestr(member, sample.read(member).replace(b"</text:p>", frame.encode()).replace(b"</manifest:manifest>", entry.encode()))
+            document.write(site.folder / "noise.png", "Pictures/noise.png")
+        # There is no room for the directory, for the document of 3 MB, and for its unpacked picture.
+        for size in (64, 62, 60):
+            fill(size)
+            equal(preview_status(site, "picture.odt"), 503, f"with {size} MiB in use")
         true("/dev/shm is too small" in (site.folder / "log").read_text(), "the log names no cause")
-        filler.unlink()
-        true(site.ask("sample.docx", "document"), "the document has no preview although there is room")
+        fill(0)
+        site.read("picture.odt")
+        equal(site.shell("pdfimages -list answer.pdf").count(b" image "), 1, "the pictures when there is room")
+
+
+@check("a write that finds no space fails a conversion, however soon the space is free again")
+def crowded_for_a_moment(_: None) -> None:
+    with gallery() as site:
+        site.shell("mkdir program; echo text > program/soffice; ln -s program/soffice")
+        site.shell(f"cc -shared -fPIC -o program/libmergedlo.so '-DATTEMPT=overflows()' '{HERE}/curious_office.c'")
+        fill = with_small_shm(site)
+        for size, status in ((60, 503), (0, 200)):
+            fill(size)
+            equal(preview_status(site, "sample.odt"), status, f"with {size} MiB in use")
+
+
+@check("a conversion that is stopped and continued does not mark its document as bad")
+def stopped_conversion(_: None) -> None:
+    with gallery() as site, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        site.office("--convert-to docx sample.odt")
+        status = pool.submit(preview_status, site, "sample.docx")
+        while not status.done():
+            site.shell(f"for signal in STOP CONT; do pkill -$signal -P {site.server.process.pid} || true; done")
+        true(status.result() in (200, 503) and site.ask("sample.docx", "document"), f"the status was {status.result()}")
 
 
 @check("a document gets no other file and no server into its preview")
@@ -508,9 +566,11 @@ def office_sandbox(_: None) -> None:
         for attempt in (f"open({secret}, O_RDONLY) >= 0", f"open({readable}, O_WRONLY) >= 0", f"open({readable}, O_TRUNC) >= 0",
                         f"!unlink({secret})", f'!rename({secret}, "new")', f'!link({secret}, "new")', f"!chmod({secret}, 0600)",
                         f'!mkdir("{site.folder}/new", 0700)', f"reaches(SOCK_STREAM, {listener.getsockname()[1]})",
-                        "socket(AF_UNIX, SOCK_STREAM, 0) >= 0", "forks()", f"!kill({site.server.process.pid}, 0)",
-                        "mmap(0, 800 << 20, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) != MAP_FAILED"):
+                        "socket(AF_UNIX, SOCK_STREAM, 0) >= 0", "forks()", f"!kill({site.server.process.pid}, 0)"):
             equal(answer(attempt)[:1], ["0"], attempt)
+        # LibreOffice would go on after a failed allocation, and leave a picture out.
+        equal(answer("mmap(0, 800 << 20, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) != MAP_FAILED"), [])
+        true("needs more memory" in (site.folder / "log").read_text(), "the log names no cause")
         equal(answer("fills()"), [])
 
 

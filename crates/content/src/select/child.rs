@@ -14,6 +14,7 @@ use std::ops::Range;
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::Child;
 use std::process::ExitStatus;
+use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -131,7 +132,7 @@ pub(super) fn run(
         object_bytes: source.size(),
         memory_bytes: limits.memory_bytes,
     };
-    let mut child = confine::start_child(SUBCOMMAND).map_err(|error| {
+    let mut child = confine::start_child(SUBCOMMAND, Stdio::null()).map_err(|error| {
         tracing::error!(%error, "cannot start the process for a query over Parquet");
         Error::new(ErrorCode::Busy)
     })?;

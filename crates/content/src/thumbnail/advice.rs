@@ -60,7 +60,9 @@ fn explained(error: &ThumbnailError, software: &str, size: ThumbnailSize) -> Str
         ThumbnailError::NoSandbox(_) => {
             format!("{error}; use Linux 5.13 or later, with Landlock and seccomp allowed")
         }
-        ThumbnailError::NoScratch(_) | ThumbnailError::Crowded => error.to_string(),
+        ThumbnailError::NoScratch(_) | ThumbnailError::Crowded | ThumbnailError::NoMemory => {
+            error.to_string()
+        }
         ThumbnailError::BadFile if size == ThumbnailSize::Document => {
             format!("a sample fails; install {software}")
         }

@@ -40,10 +40,6 @@ const ANSWER_BYTES_MAX: u64 = 32 << 20;
 /// Time between two measurements of a scratch directory.
 const WATCH_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Free bytes below which the file system of a scratch directory counts as full. LibreOffice deletes a file that it could not
-/// finish, so this is more than it can unpack between two measurements.
-const SPARE_BYTES: u64 = 16 << 20;
-
 /// Memory of the machine in bytes.
 static MACHINE_BYTES: OnceLock<u64> = OnceLock::new();
 
@@ -65,6 +61,8 @@ pub(super) enum ThumbnailError {
     BadFile,
     #[error("it has run out of time or of temporary space")]
     Exhausted,
+    #[error("the conversion needs more memory than this machine can spare")]
+    NoMemory,
     #[error("its process was killed")]
     Killed,
     #[error("{} is too small for the document, or another program is filling it", scratch::PARENT)]
@@ -95,6 +93,11 @@ pub fn at_once() -> u32 {
     if MACHINE_BYTES.get().is_some_and(|&bytes| bytes < 3 << 30) { 1 } else { 2 }
 }
 
+/// Returns the memory that one child may use, in bytes.
+pub fn memory_bytes() -> u64 {
+    (MACHINE_BYTES.get().unwrap_or(&0) / 4 / u64::from(at_once())).clamp(128 << 20, 768 << 20)
+}
+
 /// Makes the thumbnail of a file. `reopen` returns the file from an offset on.
 pub async fn run<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     file: S,
@@ -102,7 +105,7 @@ pub async fn run<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     file_bytes: u64,
     size: ThumbnailSize,
 ) -> Result<Rendering, Error> {
-    let Some(&machine_bytes) = MACHINE_BYTES.get() else {
+    if !is_enabled() {
         // The program of the unit tests has no subcommands.
         #[cfg(any(test, feature = "testing"))]
         return Ok(super::render::render(
@@ -112,8 +115,8 @@ pub async fn run<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
         .map_or(Rendering::BadFile, Rendering::Made));
         #[cfg(not(any(test, feature = "testing")))]
         return Err(Error::with(ErrorCode::NotImplemented, "This program cannot make thumbnails."));
-    };
-    let memory_bytes = (machine_bytes / 4 / u64::from(at_once())).clamp(128 << 20, 768 << 20);
+    }
+    let memory_bytes = memory_bytes();
     match make(file, reopen, ThumbnailTask { size, file_bytes, memory_bytes, program: None, scratch: None })
         .await
     {
@@ -124,6 +127,10 @@ pub async fn run<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
         Err(error @ (ThumbnailError::NoSandbox(_) | ThumbnailError::NoScratch(_))) => {
             static WARNING: std::sync::Once = std::sync::Once::new();
             WARNING.call_once(|| tracing::warn!(%error, "some formats get no previews"));
+            Ok(Rendering::Unsupported)
+        }
+        Err(error @ ThumbnailError::NoMemory) => {
+            tracing::warn!(%error, memory_bytes, "a file gets no preview until the server is restarted");
             Ok(Rendering::Unsupported)
         }
         Err(error @ ThumbnailError::Crowded) => {
@@ -145,34 +152,26 @@ pub(super) async fn make<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     mut task: ThumbnailTask,
 ) -> Result<Vec<u8>, ThumbnailError> {
     // It is deleted after the child was killed.
-    let scratch = (task.size == ThumbnailSize::Document)
-        .then(ScratchDirectory::create)
-        .transpose()
-        .map_err(ThumbnailError::NoScratch)?;
+    let scratch = (task.size == ThumbnailSize::Document).then(ScratchDirectory::create).transpose().map_err(
+        |error| match error.kind() {
+            io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => ThumbnailError::Crowded,
+            _ => ThumbnailError::NoScratch(error),
+        },
+    )?;
     task.scratch = scratch.as_ref().map(|scratch| scratch.path().to_owned());
-    let delivery = deliver(file, reopen, &mut task, scratch.as_ref());
-    let child = timer::timeout(TIME_MAX, delivery).await.map_err(io::Error::from)??;
+    let child =
+        timer::timeout(TIME_MAX, deliver(file, reopen, &mut task)).await.map_err(io::Error::from)??;
     let bytes_max = task.scratch_bytes();
-    let answered = tokio::select! {
+    tokio::select! {
         answered = timer::timeout(TIME_MAX, answer(child, task)) => answered.map_err(|_| ThumbnailError::Exhausted)?,
-        error = overflow(scratch.as_ref(), bytes_max) => return Err(error),
-    };
-    require_room(scratch.as_ref(), 0).and(answered)
-}
-
-/// Fails if a scratch directory has no room for this many bytes. LibreOffice would report no error: it leaves pictures out, or
-/// takes the document for damaged.
-fn require_room(scratch: Option<&ScratchDirectory>, bytes: u64) -> Result<(), ThumbnailError> {
-    match scratch.is_none_or(|scratch| scratch.has_room_for(SPARE_BYTES + bytes)) {
-        true => Ok(()),
-        false => Err(ThumbnailError::Crowded),
+        error = overflow(scratch.as_ref(), bytes_max) => Err(error),
     }
 }
 
-/// Returns when the file system of a directory is full or has grown too much. If other processes may be the cause, the file is tried again.
+/// Returns when the file system of a directory has grown too much. If other processes may be the cause, the file is tried again.
 async fn overflow(scratch: Option<&ScratchDirectory>, bytes_max: u64) -> ThumbnailError {
     let Some(scratch) = scratch else { return std::future::pending().await };
-    while scratch.has_room_for(SPARE_BYTES) && scratch.growth().is_ok_and(|bytes| bytes <= bytes_max) {
+    while scratch.growth().is_ok_and(|bytes| bytes <= bytes_max) {
         timer::sleep(WATCH_INTERVAL).await;
     }
     if scratch.has_more_than(bytes_max / 2) { ThumbnailError::Exhausted } else { ThumbnailError::Crowded }
@@ -183,7 +182,6 @@ async fn deliver<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     mut file: S,
     reopen: impl AsyncFnOnce(u64) -> Result<S, Error>,
     task: &mut ThumbnailTask,
-    scratch: Option<&ScratchDirectory>,
 ) -> Result<AnsweringChild, ThumbnailError> {
     let mut head = Vec::new();
     while (head.len() as u64) < task.file_bytes.min(SIGNATURE_BYTES as u64) {
@@ -200,15 +198,14 @@ async fn deliver<S: Stream<Item = Result<Bytes, Error>> + Unpin>(
     if task.input_bytes() > FILE_BYTES_MAX {
         return Err(ThumbnailError::BadFile);
     }
-    require_room(scratch, task.expected_scratch_bytes())?;
     let (child, mut input) = start(task).await?;
     let gap = task.gap();
     match send(stream::iter([Ok(head.into())]).chain(file), gap.start, &mut input).await {
-        // The document does not fit into the scratch directory.
+        // The exit status says whether the document did not fit into the scratch directory.
         Err(ThumbnailError::Process(error))
             if task.scratch.is_some() && error.kind() == io::ErrorKind::BrokenPipe =>
         {
-            return Err(ThumbnailError::Exhausted);
+            return Ok(child);
         }
         sent => sent?,
     }
@@ -249,7 +246,7 @@ async fn start(task: &ThumbnailTask) -> Result<(AnsweringChild, pipe::Sender), T
         let line = (&mut child.output).lines().next_line().await?;
         let refusal = line.unwrap_or_else(|| "the attempt to create one crashed the process".to_owned());
         if !refusal.is_empty() {
-            child.process.check_not_killed().await?;
+            child.process.check_exit().await?;
             return Err(ThumbnailError::NoSandbox(refusal));
         }
     }
@@ -262,7 +259,7 @@ async fn answer(mut child: AnsweringChild, task: ThumbnailTask) -> Result<Vec<u8
     if task.program.is_some() && !is_document {
         let (second, mut input) = start(&ThumbnailTask { file_bytes: 0, program: None, ..task }).await?;
         tokio::io::copy_buf(&mut child.output.take(CONVERTED_BYTES_MAX), &mut input).await?;
-        child.process.check_not_killed().await?;
+        child.process.check_exit().await?;
         child = second;
     }
     let mut content = Vec::new();
@@ -272,6 +269,6 @@ async fn answer(mut child: AnsweringChild, task: ThumbnailTask) -> Result<Vec<u8
     if content.trim_ascii_end().ends_with(end) {
         return Ok(content);
     }
-    child.process.check_not_killed().await?;
+    child.process.check_exit().await?;
     Err(ThumbnailError::BadFile)
 }

@@ -9,6 +9,7 @@ mod advice;
 pub mod capture;
 pub mod child;
 mod colour;
+mod complaints;
 mod jpeg;
 mod process;
 mod program;

@@ -4,6 +4,7 @@ use std::io;
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::Child;
 use std::process::ExitStatus;
+use std::process::Stdio;
 use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
@@ -16,7 +17,9 @@ use tokio::sync::oneshot;
 
 use super::child::SUBCOMMAND;
 use super::child::ThumbnailError;
+use super::complaints::reports_shortage;
 use crate::sys::confine;
+use crate::sys::exit::EarlyExit;
 use crate::sys::timer;
 
 /// SIGHUP, SIGINT, SIGQUIT and SIGTERM, which only an operator or a service manager sends.
@@ -39,6 +42,8 @@ pub(super) struct RunningChild {
     parent: mpsc::Sender<Child>,
     /// The earliest time at which one thread can have used up the CPU time.
     cpu_end: Instant,
+    /// Gets whether the child has reported a lack of resources, at the latest when it ends. `None` after that was read.
+    shortage: Option<oneshot::Receiver<bool>>,
 }
 
 impl RunningChild {
@@ -49,10 +54,16 @@ impl RunningChild {
         let (sender, started) = oneshot::channel();
         // The kernel kills a child in the sandbox when this thread ends.
         thread::Builder::new().name("preview".to_owned()).spawn(move || {
-            let (parent, killed) = mpsc::channel();
-            let child =
-                confine::start_child(SUBCOMMAND).map(|child| Self { child: Some(child), parent, cpu_end });
-            drop(sender.send(child));
+            let ((parent, killed), (report, shortage)) = (mpsc::channel(), oneshot::channel());
+            let mut child = confine::start_child(SUBCOMMAND, Stdio::piped());
+            let errors = child.as_mut().ok().and_then(|child| child.stderr.take());
+            let shortage = Some(shortage);
+            drop(sender.send(child.map(|child| Self { child: Some(child), parent, cpu_end, shortage })));
+            if let Some(mut errors) = errors {
+                let _ = report.send(reports_shortage(&mut errors));
+                // A full pipe would block the child.
+                let _ = io::copy(&mut errors, &mut io::sink());
+            }
             killed.recv().map(|mut child| child.wait())
         })?;
         started.await.map_err(io::Error::other)?
@@ -62,11 +73,22 @@ impl RunningChild {
         self.child.as_mut().map_or(Ok(None), Child::try_wait)
     }
 
-    /// Fails if a child that has closed its output was killed from outside.
-    pub(super) async fn check_not_killed(&mut self) -> Result<(), ThumbnailError> {
+    /// Fails if a child that has closed its output has ended for a reason outside its file: it was killed, or lacked resources.
+    pub(super) async fn check_exit(&mut self) -> Result<(), ThumbnailError> {
         let closed = timer::now();
         while self.status()?.is_none() && timer::since(closed) < EXIT_WAIT {
             timer::sleep(Duration::from_millis(1)).await;
+        }
+        match self.status()?.and_then(|status| EarlyExit::of(status.code()?)) {
+            Some(EarlyExit::NoMemory) => return Err(ThumbnailError::NoMemory),
+            Some(EarlyExit::NoSpace) => return Err(ThumbnailError::Crowded),
+            Some(EarlyExit::Interrupted) => return Err(ThumbnailError::Killed),
+            None => {}
+        }
+        if let Some(shortage) = self.shortage.take()
+            && matches!(timer::timeout(EXIT_WAIT, shortage).await, Ok(Ok(true)))
+        {
+            return Err(ThumbnailError::NoMemory);
         }
         let is_killed = self.status()?.is_some_and(|status| match status.signal() {
             Some(KILL_SIGNAL) => closed < self.cpu_end,

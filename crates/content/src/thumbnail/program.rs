@@ -63,7 +63,7 @@ impl Converter {
             Self::Vips => format!("thumbnail_source [descriptor=0] .png[compression=0] {side} --size down"),
             // ffmpeg seeks only in a file that it has opened by a name. The pixels of a film need not be square.
             Self::Ffmpeg => format!(
-                "-nostdin -v quiet -threads 1 -filter_threads 1 -protocol_whitelist file -format_whitelist mov,matroska \
+                "-nostdin -v error -threads 1 -filter_threads 1 -protocol_whitelist file -format_whitelist mov,matroska \
                  -i /proc/self/fd/0 -map 0:V:0 -frames:v 1 -vf scale='min(iw*sar,{side}*min(1,dar))':'max(1,ow/dar)' \
                  -pix_fmt rgb24 -threads 1 -c:v png -compression_level 0 -f image2pipe pipe:1"
             ),

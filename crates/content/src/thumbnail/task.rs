@@ -67,11 +67,6 @@ impl ThumbnailTask {
         self.memory_bytes / 4
     }
 
-    /// Returns the bytes that a document usually takes there: itself, its unpacked pictures and its PDF.
-    pub(super) fn expected_scratch_bytes(&self) -> u64 {
-        self.scratch_bytes().min(3 * self.file_bytes)
-    }
-
     /// Returns the limit of the child's CPU time.
     pub(super) const fn cpu_seconds(&self) -> u64 {
         if self.scratch.is_some() { DOCUMENT_CPU_SECONDS } else { CPU_SECONDS }
@@ -93,7 +88,7 @@ pub fn serve(mut output: impl Write) -> io::Result<()> {
     let task: ThumbnailTask = serde_json::from_str(&line)?;
     let mut input = input.take(CONVERTED_BYTES_MAX);
     if let Some((converter, path)) = &task.program {
-        let sandbox = os::check_sandbox()
+        let sandbox = os::check_sandbox(task.scratch.is_some())
             .and_then(|()| if task.scratch.is_some() { office::check_executable_memory() } else { Ok(()) });
         writeln!(output, "{}", sandbox.as_ref().err().map(ToString::to_string).unwrap_or_default())?;
         output.flush().and(sandbox)?;

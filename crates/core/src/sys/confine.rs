@@ -37,7 +37,7 @@ impl FatalLimit {
 
 /// Starts a subcommand of the running program, with pipes as standard input and output. The child gets none of the
 /// secrets in the environment.
-pub fn start_child(subcommand: &str) -> io::Result<Child> {
+pub fn start_child(subcommand: &str, errors: Stdio) -> io::Result<Child> {
     Command::new(os::own_program()?)
         .arg0("holdall")
         .arg(subcommand)
@@ -49,7 +49,7 @@ pub fn start_child(subcommand: &str) -> io::Result<Child> {
         .process_group(0)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
-        .stderr(Stdio::null())
+        .stderr(errors)
         .spawn()
 }
 

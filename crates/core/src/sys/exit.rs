@@ -33,3 +33,26 @@ pub fn with(code: i32) -> ! {
     // SAFETY: the call takes a number and accesses no memory.
     unsafe { libc::_exit(code) }
 }
+
+/// A reason outside its input for which a child process ends. The exit codes are those of `sysexits.h`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum EarlyExit {
+    /// An allocation has failed.
+    NoMemory = 71,
+    /// Its directory is full.
+    NoSpace = 74,
+    /// A signal has cancelled a call that cannot be repeated.
+    Interrupted = 75,
+}
+
+impl EarlyExit {
+    /// Returns the reason that an exit code stands for.
+    pub fn of(code: i32) -> Option<Self> {
+        [Self::NoMemory, Self::NoSpace, Self::Interrupted].into_iter().find(|reason| *reason as i32 == code)
+    }
+
+    /// Ends the process with this reason.
+    pub(super) fn exit(self) -> ! {
+        with(self as i32)
+    }
+}

@@ -18,6 +18,7 @@ use rustix::mm;
 use rustix::mm::MapFlags;
 use rustix::mm::ProtFlags;
 
+use super::exit::EarlyExit;
 use super::os;
 
 /// Random numbers, fonts, and the parts of LibreOffice that distributions keep outside its directory.
@@ -66,7 +67,8 @@ pub fn check_executable_memory() -> io::Result<()> {
 }
 
 /// Returns the PDF of a document. `soffice` is the path of that program. This process must have one thread and own no open file.
-/// It stays in the sandbox, and must end without exit handlers.
+/// It stays in the sandbox, and must end without exit handlers. Without space or memory, it ends with an [`EarlyExit`]: LibreOffice
+/// would leave pictures out, or take the document for damaged.
 pub fn convert_in_sandbox(
     soffice: &Path,
     mut document: impl Read,
@@ -74,7 +76,12 @@ pub fn convert_in_sandbox(
     memory_bytes: u64,
     cpu_seconds: u64,
 ) -> io::Result<File> {
-    io::copy(&mut document, &mut File::create_new(scratch.join("document"))?)?;
+    match File::create_new(scratch.join("document")).and_then(|mut file| io::copy(&mut document, &mut file)) {
+        Err(error) if matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded) => {
+            EarlyExit::NoSpace.exit()
+        }
+        copied => copied?,
+    };
     let soffice = soffice.canonicalize()?;
     let library = LIBRARIES.iter().map(|name| soffice.with_file_name(name)).find(|path| path.is_file());
     let (library, programs) = library.zip(soffice.parent()).ok_or(io::ErrorKind::NotFound)?;

@@ -11,9 +11,6 @@ pub const PARENT: &str = "/dev/shm";
 /// Memory that an empty file takes in the kernel, in bytes.
 const INODE_BYTES: u64 = 4096;
 
-/// Free inodes below which the file system counts as full.
-const SPARE_FILES: u64 = 256;
-
 /// A private directory, which is deleted with this value.
 pub struct ScratchDirectory {
     directory: TemporaryDirectory,
@@ -39,15 +36,6 @@ impl ScratchDirectory {
     /// Returns the bytes by which the file system has grown. They include deleted files that are open, and files of other processes.
     pub fn growth(&self) -> io::Result<u64> {
         Ok(used_bytes()?.saturating_sub(self.used_before))
-    }
-
-    /// Returns whether the file system has room for this many bytes, and for some files.
-    pub fn has_room_for(&self, bytes: u64) -> bool {
-        // Without a limit, the total is 0.
-        rustix::fs::statvfs(self.path()).is_ok_and(|it| {
-            (it.f_blocks == 0 || it.f_bavail * it.f_frsize >= bytes)
-                && (it.f_files == 0 || it.f_favail >= SPARE_FILES)
-        })
     }
 
     /// Returns whether the files that have a name in this directory take more than this many bytes.

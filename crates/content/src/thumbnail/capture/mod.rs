@@ -82,7 +82,8 @@ impl CaptureReader {
         let answered = timer::timeout(child::TIME_MAX, self.ask(file_bytes, read)).await;
         match answered.unwrap_or(Err(ThumbnailError::Exhausted)) {
             Ok(capture) => Ok(capture),
-            Err(ThumbnailError::BadFile) => Ok(Capture::default()),
+            // The parser has the same memory on every machine.
+            Err(ThumbnailError::BadFile | ThumbnailError::NoMemory) => Ok(Capture::default()),
             Err(ThumbnailError::Storage(error)) => Err(error),
             Err(error) => {
                 Err(Error::with(ErrorCode::ServiceUnavailable, format!("The parser has failed: {error}.")))
@@ -113,7 +114,7 @@ impl CaptureReader {
                 }
             }
         }
-        child.process.check_not_killed().await?;
+        child.process.check_exit().await?;
         Err(ThumbnailError::BadFile)
     }
 }

@@ -6,6 +6,8 @@ mod linux;
 mod portable;
 #[cfg(target_os = "linux")]
 mod sandbox;
+#[cfg(target_os = "linux")]
+mod supervisor;
 
 #[cfg(target_os = "linux")]
 use linux as system;

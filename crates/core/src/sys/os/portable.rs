@@ -81,7 +81,7 @@ pub fn memory_file() -> io::Result<File> {
 }
 
 /// Fails, because there is no sandbox.
-pub fn check_sandbox() -> io::Result<()> {
+pub fn check_sandbox(_: bool) -> io::Result<()> {
     Err(io::Error::new(io::ErrorKind::Unsupported, "Landlock is not available"))
 }
 

@@ -30,6 +30,8 @@ use seccompiler::SeccompCondition;
 use seccompiler::SeccompFilter;
 use seccompiler::SeccompRule;
 
+use crate::sys::os::supervisor;
+
 /// The files that a program can read beside itself.
 const LIBRARIES: [&str; 7] =
     ["/etc/ld.so.cache", "/lib", "/lib64", "/usr/lib", "/usr/lib64", "/usr/local/lib", "/usr/local/lib64"];
@@ -137,8 +139,12 @@ pub fn memory_file() -> io::Result<File> {
 }
 
 /// Tries the sandbox on a new thread. The error names the part that the kernel lacks or denies.
-pub fn check_sandbox() -> io::Result<()> {
-    let thread = std::thread::Builder::new().spawn(|| restrict_this_thread(&[], None))?;
+pub fn check_sandbox(has_scratch: bool) -> io::Result<()> {
+    let thread = std::thread::Builder::new().spawn(move || {
+        hide_files(&[], None)?;
+        has_scratch.then(supervisor::check).transpose().map_err(|_| lacks("a seccomp listener"))?;
+        filter_calls(false)
+    })?;
     thread.join().map_err(|_| io::ErrorKind::Other)?
 }
 
@@ -147,12 +153,13 @@ pub fn check_sandbox() -> io::Result<()> {
 pub fn exec_in_sandbox(command: &mut Command, memory_bytes: u64, cpu_seconds: u64) -> io::Result<Infallible> {
     close_inherited_files(libc::CLOSE_RANGE_CLOEXEC)?;
     set_limits(memory_bytes, cpu_seconds, STACK_BYTES, 0)?;
-    restrict_this_thread(&[Path::new(command.get_program())], None)?;
+    hide_files(&[Path::new(command.get_program())], None)?;
+    filter_calls(false)?;
     Err(command.exec())
 }
 
 /// Puts this process into the same sandbox, for a library. It can also read `readable`, and change the files in `scratch`.
-/// The process must have one thread, and must own no open file.
+/// The process must have one thread, and must own no open file. It ends as soon as a call finds no space or no memory.
 pub fn enter_sandbox(
     readable: &[&Path],
     scratch: &Path,
@@ -163,7 +170,9 @@ pub fn enter_sandbox(
     // Only the parent watches the time and the size of the directory.
     rustix::process::set_parent_process_death_signal(Some(Signal::KILL))?;
     set_limits(memory_bytes, cpu_seconds, 4 * STACK_BYTES, memory_bytes)?;
-    restrict_this_thread(readable, Some(scratch))
+    hide_files(readable, Some(scratch))?;
+    supervisor::start(|| filter_calls(true))?;
+    filter_calls(true)
 }
 
 fn set_limits(memory_bytes: u64, cpu_seconds: u64, stack_bytes: u64, file_bytes: u64) -> io::Result<()> {
@@ -192,27 +201,33 @@ fn close_inherited_files(flags: libc::c_uint) -> io::Result<()> {
     }
 }
 
-fn restrict_this_thread(readable: &[&Path], scratch: Option<&Path>) -> io::Result<()> {
-    let lacks = |part| io::Error::new(io::ErrorKind::Unsupported, format!("{part} is not available"));
-    hide_files(readable, scratch).map_err(|_| lacks("Landlock"))?;
-    filter_calls(scratch.is_some()).map_err(|_| lacks("seccomp"))
+fn lacks(part: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::Unsupported, format!("{part} is not available"))
 }
 
 /// The first version of Landlock is enough, because the filter denies all that later versions add.
-fn hide_files(readable: &[&Path], scratch: Option<&Path>) -> Result<(), RulesetError> {
+fn hide_files(readable: &[&Path], scratch: Option<&Path>) -> io::Result<()> {
     let readable = LIBRARIES.iter().map(Path::new).chain(readable.iter().copied());
     let changes = landlock::make_bitflags!(AccessFs::{ReadFile | ReadDir | WriteFile | MakeReg | MakeDir | RemoveFile | RemoveDir});
-    Ruleset::default()
-        .set_compatibility(CompatLevel::HardRequirement)
-        .handle_access(AccessFs::from_all(ABI::V1))?
-        .create()?
-        .add_rules(landlock::path_beneath_rules(readable, AccessFs::from_read(ABI::V1)))?
-        .add_rules(landlock::path_beneath_rules(scratch, changes))?
-        .restrict_self()
-        .map(drop)
+    let restrict = || {
+        Ruleset::default()
+            .set_compatibility(CompatLevel::HardRequirement)
+            .handle_access(AccessFs::from_all(ABI::V1))?
+            .create()?
+            .add_rules(landlock::path_beneath_rules(readable, AccessFs::from_read(ABI::V1)))?
+            .add_rules(landlock::path_beneath_rules(scratch, changes))?
+            .restrict_self()
+    };
+    restrict().map(drop).map_err(|_: RulesetError| lacks("Landlock"))
 }
 
-fn filter_calls(has_scratch: bool) -> Result<(), seccompiler::Error> {
+fn filter_calls(has_scratch: bool) -> io::Result<()> {
+    call_filter(has_scratch)
+        .and_then(|filter| seccompiler::apply_filter(&filter))
+        .map_err(|_| lacks("seccomp"))
+}
+
+fn call_filter(has_scratch: bool) -> Result<BpfProgram, seccompiler::Error> {
     use SeccompCmpArgLen::Dword;
     use SeccompCmpArgLen::Qword;
     let mut rules: BTreeMap<_, _> = CALLS.iter().map(|&call| (call, Vec::new())).collect();
@@ -237,10 +252,14 @@ fn filter_calls(has_scratch: bool) -> Result<(), seccompiler::Error> {
                 SeccompCondition::new(2, Dword, SeccompCmpOp::MaskedEq(libc::O_ACCMODE as u64), mode as u64)?;
             rules.entry(libc::SYS_openat).or_default().push(SeccompRule::new(vec![condition])?);
         }
+        for command in supervisor::COMMANDS {
+            let condition = SeccompCondition::new(1, Dword, SeccompCmpOp::Eq, u64::from(command as u32))?;
+            rules.entry(libc::SYS_ioctl).or_default().push(SeccompRule::new(vec![condition])?);
+        }
     }
     // With this error, libraries fall back to older calls, such as from clone3 to clone.
     let refusal = SeccompAction::Errno(libc::ENOSYS as u32);
     let filter =
         SeccompFilter::new(rules, refusal, SeccompAction::Allow, std::env::consts::ARCH.try_into()?)?;
-    seccompiler::apply_filter(&BpfProgram::try_from(filter)?)
+    Ok(BpfProgram::try_from(filter)?)
 }

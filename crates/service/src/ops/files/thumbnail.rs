@@ -172,7 +172,11 @@ impl Service {
         if let Some(content) = self.thumbnails.cache.get(&id) {
             return Some(content);
         }
-        let content = Bytes::from(self.stored_preview(subject.into()).await?.into_boxed_slice());
+        let content = match self.stored_preview(subject.into()).await {
+            Some(content) => content,
+            None => self.stored_preview((&bad_file_record(subject)).into()).await?,
+        };
+        let content = Bytes::from(content.into_boxed_slice());
         if size == ThumbnailSize::Small && !content.is_empty() {
             self.thumbnails.cache.insert(id, content.clone());
         }
@@ -204,9 +208,10 @@ impl Service {
                     self.store_preview(subject.into(), &content, (!is_small).then_some(LARGE_TIME)).await,
                     content,
                 ),
-                Rendering::BadFile => {
-                    (self.store_preview(subject.into(), &[], Some(BAD_FILE_TIME)).await, Vec::new())
-                }
+                Rendering::BadFile => (
+                    self.store_preview((&bad_file_record(subject)).into(), &[], Some(BAD_FILE_TIME)).await,
+                    Vec::new(),
+                ),
                 // Only a person who opens a document asks for it, and can try again when the server is less busy.
                 Rendering::Unsupported if size == ThumbnailSize::Document => return Ok(Bytes::new()),
                 Rendering::Killed if self.thumbnails.note_kill(subject.id()) => {
@@ -294,5 +299,14 @@ impl RequestValues for VersionValues<'_> {
 
     fn endpoint(&self) -> Option<RequestEndpoint<'_>> {
         self.plain.endpoint()
+    }
+}
+
+/// Returns the record that a file has no preview. A decoder without memory can fail as with a damaged file, so the record holds only for
+/// servers that allow as much memory, in steps of 16 MiB.
+fn bad_file_record<'a>(subject: &PreviewSubject<'a>) -> PreviewSubject<'a> {
+    PreviewSubject {
+        variant: format!("{} fails within {}", subject.variant, child::memory_bytes() >> 24),
+        ..*subject
     }
 }
