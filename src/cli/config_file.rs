@@ -96,6 +96,7 @@ fn check(args: &CheckFileArgs) -> ExitCode {
 
 fn show(args: &ShowArgs) -> anyhow::Result<()> {
     let (loaded, _) = config::load_checked(&args.serve.sources(), &Machine::observe())?;
+    loaded.warnings.iter().for_each(|line| say_aside!("holdall: warning: {line}"));
     let mut settings = loaded.effective();
     settings.retain(|setting| !args.changed || setting.origin != Origin::Default);
     match args.json {

@@ -135,8 +135,12 @@ pub(super) fn table(servers: &[ListedServer], now: Timestamp) -> Lines {
 
 /// Reads the settings of a server.
 pub(super) fn load(file: Option<&PathBuf>) -> anyhow::Result<config::Loaded> {
-    let (loaded, _) =
-        config::load_checked(&settings::without_listener(file, Vec::new()), &Machine::observe())?;
+    let machine = Machine::observe();
+    let loaded = settings::for_stopped_server(file, Vec::new(), &machine)?;
+    loaded.config.check(&machine)?;
+    if let Some(problem) = loaded.config.databases_problem() {
+        anyhow::bail!(problem);
+    }
     settings::apply_outgoing(&loaded)?;
     Ok(loaded)
 }

@@ -22,7 +22,10 @@ pub(super) fn apply_outgoing(loaded: &Loaded) -> anyhow::Result<()> {
 /// Returns the sources of settings. Flags override the others; flags without a value are omitted.
 pub(super) fn sources(file: Option<&PathBuf>, flags: Vec<(&'static str, Vec<String>)>) -> Sources {
     let is_setting = |(name, _): &(String, String)| {
-        name.starts_with("HOLDALL_") || name.starts_with(MINIO_VARIABLES) || name == "HOME"
+        // The loader reports a name in lower case, or after the byte order mark of a file.
+        name.trim_start_matches('\u{feff}').to_ascii_uppercase().starts_with("HOLDALL_")
+            || name.starts_with(MINIO_VARIABLES)
+            || name == "HOME"
     };
     let environment = std::env::vars_os()
         .map(|(name, text)| (name.to_string_lossy().into_owned(), text.to_string_lossy().into_owned()));

@@ -29,7 +29,8 @@ impl fmt::Debug for NamedDatabase {
 
 impl Config {
     /// Describes further databases without a first one.
-    pub(super) fn databases_problem(&self) -> Option<String> {
+    #[doc(hidden)]
+    pub fn databases_problem(&self) -> Option<String> {
         (!self.databases.is_empty() && self.storage.engines.metadata.is_none())
             .then(|| format!("{DATABASES} names further databases, but storage.engines.metadata does not name the first one"))
     }

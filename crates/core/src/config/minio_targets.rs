@@ -10,7 +10,7 @@ use percent_encoding::utf8_percent_encode;
 
 use super::EventTarget;
 use super::event_parameters::switch;
-use super::minio_variables::is_like_service;
+use super::minio_variables::is_of_service;
 
 /// Beginning of the names of all these variables.
 pub(super) const PREFIX: &str = "MINIO_NOTIFY_";
@@ -88,8 +88,8 @@ pub(super) fn read(
         let (kind, rest) = rest.split_once('_').unwrap_or((rest, ""));
         if KINDS.iter().any(|known| known.0 == kind) || OTHER_KINDS.iter().any(|known| known.0 == kind) {
             by_kind.entry(kind).or_default().push((rest, text.trim()));
-        } else if !is_like_service(name) {
-            problems.push(format!("{name} names no kind of target; correct or remove it"));
+        } else {
+            report_unknown((name, text), "names no kind of target", warnings, problems);
         }
     }
     let (mut targets, mut left_out) = (Vec::new(), Vec::new());
@@ -114,6 +114,19 @@ pub(super) fn read(
         left_out.extend(enabled.map(|(name, _)| format!("{PREFIX}{kind}_{name} is ignored: {why}")));
     }
     (targets, left_out)
+}
+
+/// Reports a variable without a meaning, unless Kubernetes has set it. A port stops no start, as in earlier releases.
+fn report_unknown(
+    (name, text): (&str, &str),
+    why: &str,
+    warnings: &mut Vec<String>,
+    problems: &mut Vec<String>,
+) {
+    if !is_of_service(name, text) {
+        let reports = if name.contains("_PORT") { warnings } else { problems };
+        reports.push(format!("{name} {why}; correct or remove it"));
+    }
 }
 
 /// Returns the id in the name of a variable, if it begins with `known`.
@@ -146,8 +159,8 @@ fn group<'a>(
         let owner = targets.iter().find(|target| name.ends_with(&format!("_{}", target.id)));
         if owner.is_none() && readings().next().is_some() {
             warnings.push(format!("{variable} is ignored: no {PREFIX}{kind}_ENABLE has the same id"));
-        } else if !is_like_service(&variable) {
-            problems.push(format!("{variable} is not a variable of a target; correct or remove it"));
+        } else {
+            report_unknown((&variable, text), "is not a variable of a target", warnings, problems);
         }
     }
     targets

@@ -194,6 +194,12 @@ fn variables_without_a_meaning_here_change_nothing() {
 }
 
 #[test]
+fn a_port_that_a_person_has_set_is_named_in_a_warning() {
+    let (_, warnings) = targets(&with(&[("KAFKA_PORT", "9092"), ("PORT", "80")]));
+    assert!(warnings.len() == 2 && warnings.iter().all(|warning| warning.contains("_PORT ")), "{warnings:?}");
+}
+
+#[test]
 fn a_variable_without_a_target_is_named_in_a_warning() {
     let (_, warnings) = targets(&with(&[("KAFKA_TLS_B", "on")]));
     assert!(warnings.len() == 1 && warnings[0].contains("KAFKA_TLS_B is ignored"), "{warnings:?}");

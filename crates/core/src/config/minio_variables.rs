@@ -3,12 +3,14 @@
 //! The settings of Holdall take precedence: a variable only counts if no other source has its setting. Every variable without an
 //! effect is named in a warning, with what to use instead.
 
+use std::collections::HashMap;
 use std::io;
 use std::path::Path;
 
 use super::SETTINGS;
 use super::default_buckets;
 use super::defaults::SEVERAL_SERVERS;
+use super::event_parameters::switch;
 use super::given::Given;
 use super::layout;
 use super::listen;
@@ -177,17 +179,26 @@ pub(super) fn set(loaded: &mut Loaded, key: &str, name: &str, texts: Vec<String>
 /// Returns the variables that ask for TLS or for several servers in vain. They are problems with the defaults of MinIO, and
 /// warnings otherwise.
 pub(super) fn unmet_demands(loaded: &mut Loaded, variables: &[(String, String)]) -> Vec<String> {
-    let is = |name, words: &[&str]| {
-        value(variables, name)
-            .is_some_and(|text| words.contains(&unquoted(text).to_ascii_lowercase().as_str()))
+    let mut is = |name, yes: &[&str], no: &[&str]| {
+        let Some(text) = value(variables, name).map(|text| unquoted(text).to_ascii_lowercase()) else {
+            return false;
+        };
+        if !yes.iter().chain(no).any(|word| *word == text) {
+            loaded
+                .warnings
+                .push(format!("{name} has no effect: it must be {} or {}, not {text:?}", yes[0], no[0]));
+        }
+        yes.contains(&text.as_str())
     };
+    let (is_https, is_distributed) =
+        (is(SCHEME, &["https"], &["http"]), is(DISTRIBUTED, &["yes", "true", "1"], &["no", "false", "0"]));
     let mut unmet = Vec::new();
-    if is(SCHEME, &["https"]) && !loaded.config.uses_tls() {
+    if is_https && !loaded.config.uses_tls() {
         unmet.push(format!(
             "{SCHEME} is https, but there is no certificate; name its directory with --certs-dir"
         ));
     }
-    if is(DISTRIBUTED, &["yes", "true", "1"]) && !loaded.config.storage.engines.are_distributed() {
+    if is_distributed && !loaded.config.storage.engines.are_distributed() {
         unmet.push(format!("{DISTRIBUTED} has no effect: {SEVERAL_SERVERS}"));
     }
     if !loaded.has_minio_defaults() {
@@ -209,7 +220,7 @@ pub(super) fn with_file(
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(variables),
         Err(error) => return Err(format!("{ENVIRONMENT_FILE}: {path}: {error}")),
     };
-    let lines = text.lines().map(str::trim).zip(1..);
+    let (lines, mut numbers) = (text.lines().map(str::trim).zip(1..), HashMap::new());
     for (line, number) in lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#')) {
         let line = line.strip_prefix("export ").unwrap_or(line).trim_start();
         let is_variable = |name: &str| name.starts_with(PREFIX) && !name.contains(char::is_whitespace);
@@ -220,6 +231,9 @@ pub(super) fn with_file(
             ));
             continue;
         };
+        if let Some(earlier) = numbers.insert(name, number) {
+            warnings.push(format!("line {earlier} of {path} has no effect: line {number} sets {name} again"));
+        }
         // The root user of this file also overrides files with credentials.
         let half = minio_root::ROOT.iter().find(|half| half.texts[0] == name);
         variables.retain(|(other, _)| {
@@ -228,12 +242,6 @@ pub(super) fn with_file(
         variables.push((name.to_owned(), unquoted(value).to_owned()));
     }
     Ok(variables)
-}
-
-/// Returns whether Kubernetes can describe a service with this name. It does so if the name of the service begins with `minio`.
-pub(super) fn is_like_service(name: &str) -> bool {
-    ["_SERVICE_HOST", "_PORT"].iter().any(|end| name.ends_with(end))
-        || ["_SERVICE_PORT", "_PORT_"].iter().any(|part| name.contains(part))
 }
 
 /// Returns whether a variable describes a service. Kubernetes sets `NAME_PORT` to a URL, and a person to a number.
@@ -316,12 +324,15 @@ fn domains(text: &str) -> Result<Vec<String>, String> {
 
 /// Returns no text if the console stays on, which is the default.
 fn browser(text: &str) -> Result<Vec<String>, String> {
-    let is_off = ["off", "false", "f", "0", "disabled"].contains(&text.to_ascii_lowercase().as_str());
-    Ok(if is_off { vec!["off".to_owned()] } else { Vec::new() })
+    Ok(if is_on(text)? { Vec::new() } else { vec!["off".to_owned()] })
 }
 
 fn encryption(text: &str) -> Result<Vec<String>, String> {
-    Ok(if text.trim() == "on" { vec!["AES256".to_owned()] } else { Vec::new() })
+    Ok(if is_on(text)? { vec!["AES256".to_owned()] } else { Vec::new() })
+}
+
+fn is_on(text: &str) -> Result<bool, String> {
+    switch(text).ok_or_else(|| format!("it must be on or off, not {text:?}"))
 }
 
 #[cfg(test)]

@@ -174,6 +174,9 @@ fn each_variable_without_an_effect_is_named_with_what_to_use() {
         ("MINIO_VOLUMES", "https://m{1...4}:9000/disk", "several servers"),
         ("MINIO_ADDRESS", "minio.example.com:9000", "not an IP address"),
         ("MINIO_CONSOLE_ADDRESS", ":9001", "HOLDALL_ADMIN_ADDRESS"),
+        ("MINIO_KMS_AUTO_ENCRYPTION", "on # encrypt", "on or off"),
+        ("MINIO_BROWSER", "of", "on or off"),
+        ("MINIO_SCHEME", "htps", "https or http"),
     ] {
         let loaded = load_with(&[(variable, text)]);
         let [warning] = loaded.warnings.as_slice() else { panic!("{variable}: {:?}", loaded.warnings) };
@@ -189,6 +192,15 @@ fn each_variable_without_an_effect_is_named_with_what_to_use() {
     ]);
     assert!(loaded.warnings.is_empty(), "{:?}", loaded.warnings);
     assert_eq!(load_with(&[("MINIO_BROWSER", "off")]).config.console.address, None);
+}
+
+#[test]
+fn a_line_that_a_later_one_replaces_is_reported() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let path = file.path().to_str().unwrap();
+    write(path, "MINIO_DOMAIN=a.example\nMINIO_DOMAIN=b.example\n");
+    let warnings = load_with(&[("MINIO_CONFIG_ENV_FILE", path)]).warnings;
+    assert!(warnings.len() == 1 && warnings[0].ends_with("line 2 sets MINIO_DOMAIN again"), "{warnings:?}");
 }
 
 #[test]
