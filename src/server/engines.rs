@@ -107,6 +107,9 @@ pub(super) fn announce(
         store.engines().raise_shared_format().await.map_err(storage::start_error)?;
         // The reclaim job needs the delays of the other servers before its first step.
         job.advance().await;
+        if let Err(error) = store.health().try_part_store().await {
+            tracing::warn!(%error, "a trial part could not be written, read and deleted");
+        }
         store
             .health()
             .engine_warnings()

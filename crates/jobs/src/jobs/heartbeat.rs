@@ -56,10 +56,10 @@ impl HeartbeatJob {
         let work = async {
             self.store.engines().release_expired_blobs().await;
             if self.last_beat.is_none_or(|last| timer::since(last) >= LEASE / 3) {
-                self.beat().await
-            } else {
-                Ok(())
+                self.beat().await?;
+                self.store.health().retry_part_store().await;
             }
+            Ok::<_, Error>(())
         };
         // The status and the metrics report a database that fails.
         if let Ok(Err(error)) = timeout(STEP_MAX, work).await {

@@ -29,6 +29,8 @@ pub struct EngineHealth {
     pub part_store_failure: Option<String>,
     /// Reason why the part store has refused the last write, although it answers.
     pub write_failure: Option<String>,
+    /// Reason why a trial part was not written, read and deleted, if neither of those explains it.
+    pub trial_failure: Option<String>,
     /// `true` until a scrub has read all parts after a restore or a move.
     pub is_unverified: bool,
     pub servers: Vec<KnownServer>,
@@ -103,6 +105,8 @@ impl EngineHealth {
         let refused =
             self.write_failure.iter().map(|why| format!("the part store has refused the last write: {why}"));
         add(EnginePart::PartStore, self.part_store_failure.iter().cloned().chain(refused).collect());
+        let failed = |why| format!("a trial part could not be written, read and deleted: {why}");
+        add(EnginePart::PartStore, self.trial_failure.iter().map(failed).collect());
         add(first, dangers_of(database).collect());
         for further in &self.further {
             add(EnginePart::Database(&further.name), problems_of(further).collect());
@@ -177,12 +181,9 @@ impl StoreHealth<'_> {
 
     /// Checks whether clients can write now. A standby cannot, although its engines accept writes.
     pub fn check_writable(self) -> Result<(), Error> {
-        if let Some(why) = self
-            .store
-            .engines()
-            .shared_engines()
-            .and_then(|(database, _)| write_failure_of(&database.state()))
-        {
+        if let Some(why) = self.store.engines().shared_engines().and_then(|(database, parts)| {
+            write_failure_of(&database.state()).or_else(|| parts.write_refusal())
+        }) {
             return Err(Error::unavailable(why));
         }
         self.store.check_ready().and_then(|()| self.store.site.role.check_last_known())
@@ -263,6 +264,9 @@ impl StoreHealth<'_> {
             && state.verify_from.is_some_and(|from| scrubbed.is_none_or(|began| began < from));
         Some(EngineHealth {
             failed_jobs: self.store.engines().failed_jobs_of_others(&servers),
+            trial_failure: parts
+                .trial_failure()
+                .filter(|_| part_store_failure.is_none() && write_failure.is_none()),
             is_unverified,
             is_trial,
             database: state,
@@ -308,6 +312,22 @@ impl StoreHealth<'_> {
             .shared_engines()
             .map(|(database, _)| database.state().unsafe_settings)
             .unwrap_or_default()
+    }
+
+    /// Proves that the part store can write, return and delete a part. The status shows a failure.
+    #[doc(hidden)]
+    pub async fn try_part_store(self) -> Result<(), Error> {
+        let Some((_, parts)) = self.store.engines().shared_engines() else { return Ok(()) };
+        parts.try_write(self.store.new_blob_id()).await
+    }
+
+    /// Repeats that trial after the part store has refused a request. A load balancer sends no write that could end the refusal.
+    #[doc(hidden)]
+    pub async fn retry_part_store(self) {
+        if self.store.engines().shared_engines().is_some_and(|(_, parts)| parts.claim_trial()) {
+            // The result is in the status.
+            let _ = self.try_part_store().await;
+        }
     }
 
     /// Returns problems of the shared engines that keep no server from working.

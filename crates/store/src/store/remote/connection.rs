@@ -156,6 +156,11 @@ impl Connection {
     pub(super) fn write_failure(&self) -> Option<String> {
         self.health.write_failure()
     }
+
+    /// Returns whether a read or a deletion has failed since the last call, although the storage answers.
+    pub(super) fn take_suspicion(&self) -> bool {
+        self.health.take_suspicion()
+    }
 }
 
 /// Waits for one request to the storage, but not forever.

@@ -108,6 +108,8 @@ pub(super) struct StorageFindings {
     /// Time when a check last caused a probe.
     claimed: Option<Instant>,
     write_failure: Option<String>,
+    /// `true` if a request other than a write has failed although the storage answers probes.
+    is_suspect: bool,
 }
 
 impl StorageFindings {
@@ -154,6 +156,11 @@ impl StorageHealth {
         self.findings.lock().write_failure.clone()
     }
 
+    /// Returns whether a read or a deletion has failed since the last call, although the storage answers.
+    pub(super) fn take_suspicion(&self) -> bool {
+        std::mem::take(&mut self.findings.lock().is_suspect)
+    }
+
     /// Returns whether the latest probe has failed and the next one is due. Only one caller is told so.
     pub(super) fn claim_probe(&self) -> bool {
         let mut findings = self.findings.lock();
@@ -188,6 +195,8 @@ impl StorageHealth {
             self.role.count(operation, false, time);
             if self.outage().is_none() {
                 self.probe().await;
+                let mut findings = self.findings.lock();
+                findings.is_suspect |= operation != "put" && findings.outage.is_none();
             }
         }
         result.map(|answer| (answer, time))

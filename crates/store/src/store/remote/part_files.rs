@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::future::try_join_all;
+use parking_lot::Mutex;
 
 use super::PartListing;
 use super::RemotePart;
@@ -21,6 +22,7 @@ use super::mark_object::DEPLOYMENT;
 use super::mark_object::MarkObject;
 use super::opening::PartOpener;
 use crate::base::BlobId;
+use crate::client::storage::StorageRefusal;
 use crate::meta::MarkStore;
 use crate::meta::MarkStores;
 use crate::meta::deployment_of;
@@ -32,11 +34,16 @@ use crate::sys::metrics::Metrics;
 /// the same time. So no piece exists this far after a missing one.
 const REMOVING: usize = 8;
 
+/// Length of the object of a trial write. It spans several stripes of an erasure-coded pool, and ends inside one.
+const TRIAL_BYTES: usize = 100_001;
+
 /// Part files in the storage of another system, which keeps the copies.
 pub struct RemotePartFiles {
     connection: Arc<Connection>,
     pub(in crate::store) opener: Arc<PartOpener>,
     metrics: Arc<Metrics>,
+    /// The blob and the reason of the latest trial write, if it has failed.
+    failed_trial: Mutex<Option<(BlobId, String)>>,
 }
 
 impl RemotePartFiles {
@@ -49,7 +56,12 @@ impl RemotePartFiles {
         // There are four store threads for each worker, because they wait for disks. These do not.
         let role = StorageRole::PartStore(Arc::clone(&metrics));
         let connection = Arc::new(Connection::new(storage, role, (settings.threads / 4).max(1))?);
-        Ok(Self { opener: PartOpener::new(Arc::clone(&connection)), connection, metrics })
+        Ok(Self {
+            opener: PartOpener::new(Arc::clone(&connection)),
+            connection,
+            metrics,
+            failed_trial: Mutex::default(),
+        })
     }
 
     /// Returns the id of the deployment that the storage belongs to, if it belongs to one.
@@ -151,9 +163,44 @@ impl RemotePartFiles {
         self.connection.probe().await
     }
 
+    /// Writes an object under the name of an unused blob, compares it, and deletes it. After a crash, it is an orphan.
+    pub(in crate::store) async fn try_write(&self, blob: BlobId) -> Result<(), Error> {
+        // A storage that refuses deletions gets only one such object.
+        let blob = self.failed_trial.lock().as_ref().map_or(blob, |(earlier, _)| *earlier);
+        let trial = async move |storage: Arc<dyn RemoteStorage>| {
+            let (storage, name) = (storage.as_ref(), last_name(blob));
+            let content = Bytes::from_iter((0..TRIAL_BYTES).map(|offset| (offset % 251) as u8));
+            limited(storage, storage.put(&name, vec![content.clone()])).await?;
+            let read = limited(storage, storage.get(&name, None)).await;
+            limited(storage, storage.delete(&name)).await?;
+            let is_intact = read? == Some(content);
+            is_intact.then_some(()).ok_or_else(|| "it does not return what was written".to_owned())
+        };
+        let result = self.connection.start_series(trial).wait().await;
+        *self.failed_trial.lock() = result.as_ref().err().map(|error| (blob, error.to_string()));
+        result
+    }
+
+    /// Returns whether a failure calls for another trial write.
+    pub(in crate::store) fn claim_trial(&self) -> bool {
+        // A small trial part could fit into a full storage, and hide that it is full.
+        let is_suspect = self.connection.take_suspicion() && self.write_failure().is_none();
+        is_suspect || self.write_refusal().or_else(|| self.trial_failure()).is_some()
+    }
+
+    /// Returns why the latest trial write has failed, if it has.
+    pub(in crate::store) fn trial_failure(&self) -> Option<String> {
+        self.failed_trial.lock().as_ref().map(|(_, reason)| reason.clone())
+    }
+
     /// Returns why the latest write has failed although the storage answers reads, until a write succeeds.
     pub(crate) fn write_failure(&self) -> Option<String> {
         self.connection.write_failure()
+    }
+
+    /// The same, unless the storage is only full. Smaller parts and deletions can succeed then.
+    pub(in crate::store) fn write_refusal(&self) -> Option<String> {
+        self.write_failure().filter(|reason| StorageRefusal::of(reason) != Some(StorageRefusal::Full))
     }
 }
 

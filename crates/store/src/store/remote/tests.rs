@@ -109,6 +109,32 @@ async fn parts_of_every_length_are_read_as_written() {
 }
 
 #[tokio::test]
+async fn a_trial_write_notices_damage_and_leaves_nothing() {
+    let storage = Arc::new(Memory::default());
+    files(&storage).try_write(BLOB).await.unwrap();
+    storage.flips.store(true, Ordering::Relaxed);
+    let error = files(&storage).try_write(BLOB).await.unwrap_err();
+    assert!(error.to_string().contains("does not return what was written"), "{error}");
+    assert!(storage.objects.lock().is_empty());
+}
+
+#[tokio::test]
+async fn a_refused_deletion_fails_the_trial_until_its_object_is_deleted() {
+    let storage = Arc::new(Memory::default());
+    let files = files(&storage);
+    assert!(!files.claim_trial());
+    *storage.deletes_left.lock() = Some(0);
+    files.remove_objects(vec!["other".to_owned()]).await.unwrap_err();
+    assert!(files.claim_trial());
+    *storage.deletes_left.lock() = Some(0);
+    files.try_write(BLOB).await.unwrap_err();
+    assert!(files.trial_failure().is_some());
+    *storage.deletes_left.lock() = None;
+    files.try_write(BlobId::from_bytes([8; 16])).await.unwrap();
+    assert_eq!((files.trial_failure(), storage.objects.lock().len()), (None, 0));
+}
+
+#[tokio::test]
 async fn a_small_part_is_one_write_and_one_read() {
     let storage = Arc::new(Memory::default());
     let files = files(&storage);
