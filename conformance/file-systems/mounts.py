@@ -1,4 +1,4 @@
-"""Volumes on the file systems of a NAS: a pool, a mount without modes, and memory. The checks need root."""
+"""Volumes on the file systems of a NAS: a pool, a mount without modes, memory, and a replaced disk. The checks need root."""
 
 import contextlib
 import os
@@ -39,8 +39,52 @@ def mounted(*command: str) -> Iterator[pathlib.Path]:
             subprocess.run(["umount", "--lazy", target], check=True)
 
 
+@contextlib.contextmanager
+def mounted_at(target: pathlib.Path, *command: object) -> Iterator[None]:
+    target.mkdir(exist_ok=True)
+    if subprocess.run([*map(str, command), target], check=False).returncode:
+        raise checks.Skipped(f"{command[0]} cannot mount a file system")
+    try:
+        yield
+    finally:
+        subprocess.run(["umount", "--lazy", target], check=True)
+
+
+@contextlib.contextmanager
+def disks(*names: str) -> Iterator[pathlib.Path]:
+    """Yields a folder with an ext4 image for each name."""
+    if os.geteuid():
+        raise checks.Skipped("needs root")
+    with tempfile.TemporaryDirectory(prefix="file-systems-") as folder:
+        for name in names:
+            subprocess.run(["mkfs.ext4", "-q", "-m0", f"{folder}/{name}.img", "400M"], check=True, stdout=subprocess.DEVNULL)
+        yield pathlib.Path(folder)
+
+
+def disk(folder: pathlib.Path, name: str, target: str | None = None) -> contextlib.AbstractContextManager[None]:
+    return mounted_at(folder / (target or name), "mount", "-o", "loop", folder / f"{name}.img")
+
+
+def command(server: holdall.Server, *words: object) -> str:
+    """Returns the output of a command of the operator."""
+    settings = holdall.environment() | {"HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{server.admin_port}"}
+    return subprocess.run([server.program, *map(str, words)], env=settings, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          text=True, check=False).stdout
+
+
+def refusal(server: holdall.Server) -> str:
+    """Returns the last words of a server that must not start."""
+    try:
+        server.start()
+    except AssertionError as error:
+        return str(error)
+    finally:
+        server.kill()
+    raise AssertionError("the server has started")
+
+
 def round_trip(mount: pathlib.Path) -> str:
-    """Stores objects on a mount, reads them after a kill, and returns the output of the server."""
+    """Stores objects on a mount, reads them after a kill, and returns the status and the output of the server."""
     log = mount.with_name("log")
     server = holdall.Server(holdall.binary(), [str(mount / "data")], str(log))
     objects = {f"/files/{size}": os.urandom(size) for size in SIZES}
@@ -54,9 +98,9 @@ def round_trip(mount: pathlib.Path) -> str:
         client.connection.close()
         for path, content in objects.items():
             true(client.request("GET", path)[2] == content, f"{path} differs")
+        return command(server, "status") + log.read_text()
     finally:
         server.kill()
-    return log.read_text()
 
 
 @check("mergerfs stores objects of each size, with a warning")
@@ -65,10 +109,71 @@ def pool(_: None) -> None:
         true("is on FUSE" in round_trip(mount), "there is no warning")
 
 
-@check("a mount without modes can be restarted, with a warning")
+@check("a pool with an unmounted disk is refused before anything is written")
+def partial_pool(_: None) -> None:
+    with disks("a", "b") as folder, disk(folder, "a"):
+        if not shutil.which("mergerfs"):
+            raise checks.Skipped("needs mergerfs")
+        options = "category.create=mfs,minfreespace=1M"
+        volume = folder / "pool/data"
+
+        def pooled(*names: str) -> contextlib.AbstractContextManager[None]:
+            return mounted_at(folder / "pool", "mergerfs", "-o", options, ":".join(str(folder / name) for name in names))
+
+        server = holdall.Server(holdall.binary(), [str(volume)], str(folder / "log"))
+        with disk(folder, "b"), pooled("a", "b"):
+            round_trip(folder / "pool")
+        with pooled("a", "b"):
+            true(f"no disk is mounted at {folder / 'b'}" in refusal(server), server.last_words())
+        equal(os.listdir(folder / "b"), [], "the files in the bare mount point")
+        with disk(folder, "b"), pooled("a", "b"):
+            server.start()
+            server.kill()
+            # A container sees no branches, but misses the directories of the absent disk.
+            shutil.rmtree(volume / "blobs/07")
+            true("1 of the directories blobs/00 to blobs/ff" in refusal(server), server.last_words())
+
+
+@check("neither a backup nor a new volume goes to a pool with an unmounted disk, and a backup there can share a disk")
+def partial_pool_as_target(_: None) -> None:
+    if not shutil.which("mergerfs"):
+        raise checks.Skipped("needs mergerfs")
+    with disks("a", "b") as folder, disk(folder, "a"):
+        (folder / "b").mkdir()
+        server = holdall.Server(holdall.binary(), [str(folder / "a/data")], str(folder / "log"))
+        try:
+            server.start()
+            with mounted_at(folder / "pool", "mergerfs", "-o", "minfreespace=1M", f"{folder}/a:{folder}/b"):
+                for words in (("backup", "create"), ("volume", "add")):
+                    true("no disk is mounted" in command(server, *words, folder / "pool/new"), str(words))
+                true(not (folder / "pool/new").exists(), "a folder was created")
+                with disk(folder, "b"):
+                    true("on the disk of a volume" in command(server, "backup", "create", folder / "pool/new"), "there is no warning")
+        finally:
+            server.kill()
+
+
+@check("a replaced first disk starts no empty deployment, whether or not other disks were added")
+def replaced_disk(_: None) -> None:
+    with disks("first", "added", "new") as folder:
+        server = holdall.Server(holdall.binary(), [str(folder / "first/data")], str(folder / "log"))
+        with disk(folder, "added"), disk(folder, "first"):
+            try:
+                server.start()
+                command(server, "volume", "add", folder / "added/data")
+            finally:
+                server.kill()
+        with disk(folder, "new", "first"):
+            true("held a deployment until now" in refusal(server), server.last_words())
+            with disk(folder, "added"):
+                true(f"another volume, {folder / 'added/data'}" in refusal(server), server.last_words())
+
+
+@check("a mount without modes can be restarted, and is not healthy")
 def without_modes(_: None) -> None:
     with mounted("bindfs", "--perms=0777", "--chmod-ignore") as mount:
-        true("keeps no file modes" in round_trip(mount), "there is no warning")
+        output = round_trip(mount)
+        true(output.startswith("DEGRADED") and output.count("keeps no file modes") > 1, output)
 
 
 @check("a volume in memory is not called durable")

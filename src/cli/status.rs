@@ -20,6 +20,7 @@ use super::volume::table_of;
 use holdall_core::base::Timestamp;
 use holdall_core::sys::clock::Clock as _;
 use holdall_core::sys::clock::SystemClock;
+use holdall_core::sys::disk::StorageHazard;
 use holdall_front::api::admin::components::ComponentReport;
 use holdall_front::api::admin::components::ComponentState;
 use holdall_front::api::admin::engines::EngineStatus;
@@ -52,14 +53,46 @@ pub(super) fn run(args: &StatusArgs) -> ExitCode {
 fn show(args: &StatusArgs) -> anyhow::Result<ExitCode> {
     let full: FullStatus = AdminClient::new(&args.remote)?.get("/admin/v1/status")?;
     let (status, now) = (&full.status, SystemClock.now());
-    let mut text = full.engines.as_ref().map_or_else(
+    let plans = full.recovery.as_ref().map_or(&[][..], |report| &report.backups);
+    let mut text = verdict(status, full.protection.as_ref(), plans);
+    text.gap();
+    text.append(&full.engines.as_ref().map_or_else(
         || screen(status, full.protection.as_ref(), now),
         |engines| shared_screen(status, engines, now),
-    );
+    ));
     full.recovery.iter().for_each(|report| add_recovery(&mut text, report, now));
     add_components(&mut text, &full.components);
     args.remote.print(&full, text)?;
     Ok(if status.healthy { ExitCode::SUCCESS } else { ExitCode::from(FAILURE) })
+}
+
+/// Says whether the server is healthy, with the reasons and the hazards.
+fn verdict(status: &Status, protection: Option<&ProtectionReport>, plans: &[BackupPlanDocument]) -> Lines {
+    let is_counting = protection.is_some_and(|report| report.data_tolerance.is_none());
+    let of_volumes = protection.and_then(|report| report.hazard).map(|hazard| match hazard {
+        StorageHazard::InMemory => "a volume is in memory, so a restart of the machine empties it",
+        StorageHazard::SharedDisk => "several volumes are on one disk, and fail together",
+    });
+    let of_backups = plans.iter().filter_map(super::backup::hazard);
+    let hazards = Vec::from_iter(of_volumes.map(str::to_owned).into_iter().chain(of_backups));
+    let mut text = Lines::default();
+    text.push(match status.healthy {
+        true if is_counting => {
+            "Healthy. No problem is known yet, but the first count of the blobs has not ended."
+        }
+        true if hazards.is_empty() => "Healthy. There are no known problems.",
+        true => "Healthy. Nothing has failed, but the data is not fully protected.",
+        false => "DEGRADED",
+    });
+    status.reasons.iter().for_each(|reason| text.push(format_args!("  - {reason}")));
+    if is_counting && !status.healthy {
+        text.push("The first count of the blobs has not ended, so their numbers can still rise.");
+    }
+    if !hazards.is_empty() {
+        text.gap();
+        hazards.iter().for_each(|hazard| text.push(format_args!("{:<14}{hazard}", "hazard")));
+    }
+    text
 }
 
 /// Formats the status of a server with volumes for a terminal. Servers of earlier releases do not report the protection.
@@ -89,8 +122,7 @@ fn screen(status: &Status, protection: Option<&ProtectionReport>, now: Timestamp
             tables.append(&lost_objects(&report.lost_objects));
         }
     }
-    let is_counting = protection.is_some_and(|report| report.data_tolerance.is_none());
-    layout((status, is_counting), facts, &tables, now)
+    layout(status, facts, &tables, now)
 }
 
 /// Counts the components by their state, and names those whose state is unknown. The reasons name the failing ones.
@@ -153,7 +185,6 @@ fn protection_facts(report: &ProtectionReport) -> Vec<(&'static str, String)> {
         None => format!("unknown (data: not counted yet, metadata: {metadata})"),
     };
     let mut facts = vec![("may fail", tolerance)];
-    facts.extend(report.hazard.map(|hazard| ("hazard", hazard.text().to_owned())));
     facts.extend(report.pools.iter().map(|pool| ("space", pool.summary(human::size))));
     let groups = report.blobs_by_scheme.iter().filter(|group| group.blobs > 0);
     let mut groups: Vec<String> =
@@ -218,33 +249,12 @@ fn shared_screen(status: &Status, shared: &EngineStatus, now: Timestamp) -> Line
         if shared.servers.is_empty() { Lines::default() } else { engines::table(&shared.servers, now) };
     // Without the database, every job fails for the same reason.
     let jobs = if shared.database_reads { status.jobs.clone() } else { Vec::new() };
-    layout((&Status { jobs, ..status.clone() }, false), facts, &servers, now)
+    layout(&Status { jobs, ..status.clone() }, facts, &servers, now)
 }
 
-/// Puts the reasons, some facts, a table, the event targets and the jobs on one screen.
-fn layout(
-    (status, is_counting): (&Status, bool),
-    facts: Vec<(&str, String)>,
-    table: &Lines,
-    now: Timestamp,
-) -> Lines {
+/// Puts some facts, a table, the event targets and the jobs on one screen.
+fn layout(status: &Status, facts: Vec<(&str, String)>, table: &Lines, now: Timestamp) -> Lines {
     let mut text = Lines::default();
-    match status.healthy {
-        true if is_counting => {
-            text.push("Healthy. No problem is known yet, but the first count of the blobs has not ended.")
-        }
-        true => text.push("Healthy. There are no known problems."),
-        false => {
-            text.push("DEGRADED");
-            for reason in &status.reasons {
-                text.push(format_args!("  - {reason}"));
-            }
-            if is_counting {
-                text.push("The first count of the blobs has not ended, so their numbers can still rise.");
-            }
-        }
-    }
-    text.gap();
     for (title, line) in facts {
         text.push(format_args!("{title:<14}{line}"));
     }

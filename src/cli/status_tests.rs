@@ -19,7 +19,8 @@ fn status() -> Status {
 }
 
 fn screen_of(status: &Status) -> String {
-    screen(status, None, holdall_core::s3::date::parse_iso("2026-01-31T12:00:00.000Z").unwrap()).to_owned()
+    let now = holdall_core::s3::date::parse_iso("2026-01-31T12:00:00.000Z").unwrap();
+    format!("{}\n{}", &*verdict(status, None, &[]), &*screen(status, None, now))
 }
 
 #[test]
@@ -67,8 +68,20 @@ fn unknown_values_are_shown_as_unknown() {
 
 #[test]
 fn the_first_line_says_that_the_first_count_has_not_ended() {
-    let text = screen(&status(), Some(&ProtectionReport::default()), Timestamp::from_secs(0)).to_owned();
+    let text = verdict(&status(), Some(&ProtectionReport::default()), &[]).to_owned();
     assert!(text.starts_with("Healthy. No problem is known yet, but the first count"), "{text}");
+}
+
+#[test]
+fn the_first_lines_name_the_hazard_of_a_backup() {
+    let plan =
+        serde_json::json!({ "id": "a", "target": "/run/backups", "requested": false, "hazard": "in_memory" });
+    let expected = "\
+Healthy. Nothing has failed, but the data is not fully protected.
+
+hazard        the backups in /run/backups are in memory, so a restart of the machine deletes them
+";
+    assert_eq!(&*verdict(&status(), None, &[serde_json::from_value(plan).unwrap()]), expected);
 }
 
 #[test]

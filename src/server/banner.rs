@@ -20,14 +20,10 @@ use holdall_core::config::DataLayout;
 use holdall_core::sys::disk::Space;
 use holdall_core::sys::disk::is_in_memory;
 use holdall_core::sys::disk::is_temporary;
-use holdall_core::sys::disk::lacks_modes;
-use holdall_core::sys::disk::mode_of;
 use holdall_core::sys::machine;
 use holdall_engines::volume::VolumeState;
 use holdall_front::api::admin::protection::PARITY_REMEDY;
 use holdall_front::api::admin::protection::PoolReport;
-use holdall_store::store::CREDENTIALS_FILE;
-use holdall_store::store::KEY_FILE;
 use holdall_store::store::Store;
 
 /// Variables that can have the secret key of the root user.
@@ -133,6 +129,7 @@ impl StartupBanner {
                 "shards are stored, but the server has no parity, so new data gets copies: {PARITY_REMEDY}"
             ));
         }
+        self.warnings.extend(store.volumes().without_modes());
         Ok(Self { copies, layout, pools, ..self })
     }
 
@@ -190,7 +187,6 @@ impl StartupBanner {
         });
         self.warnings = absent.chain(shared_file_systems(&opened.roots())).collect();
         self.warnings.extend(opened.roots().iter().filter_map(|root| fuse_warning(root)));
-        self.warnings.extend(opened.roots().iter().filter_map(|root| mode_warning(root)));
         self.absent = opened.absent.iter().map(|it| (it.path.clone(), it.reason.clone())).collect();
         self.active = opened.roster.belonging().filter(|member| member.state == VolumeState::Active).count();
         self.copies = config.storage.copies().min(self.active);
@@ -382,14 +378,6 @@ fn shared_file_systems(volumes: &[PathBuf]) -> Vec<String> {
 pub(super) fn fuse_warning(volume: &Path) -> Option<String> {
     let problem = "is on FUSE, which can ignore the sync of a directory: a power cut can then undo a rename";
     machine::is_on_fuse(volume).then(|| format!("{} {problem}", volume.display()))
-}
-
-/// Returns a warning for a volume whose file system shows secrets to other users.
-fn mode_warning(volume: &Path) -> Option<String> {
-    let problem = "keeps no file modes, so other users can access its keys and objects; mount it with umask=077 or the like";
-    let is_open = |name: &&str| mode_of(&volume.join(name)).is_some_and(|mode| mode & 0o077 != 0);
-    ([KEY_FILE, CREDENTIALS_FILE].iter().any(is_open) && lacks_modes(volume))
-        .then(|| format!("{} {problem}", volume.display()))
 }
 
 /// Returns an address that a client on this machine can connect to.

@@ -8,7 +8,7 @@ use holdall_core::auth::Secret;
 use holdall_core::config;
 use holdall_core::config::Credentials;
 use holdall_core::sys::disk::create_private_file;
-use holdall_core::sys::disk::read_private_file;
+use holdall_core::sys::disk::read_volume_secret;
 use holdall_core::sys::entropy::Entropy;
 use holdall_core::sys::entropy::random_text;
 use holdall_store::store;
@@ -104,7 +104,7 @@ pub(super) fn find(configured: &Credentials, volumes: &[PathBuf]) -> Option<(Str
 pub(super) fn copy_to_volumes(root: &LoadedCredentials, volumes: &[PathBuf]) {
     let text = config::write_credentials_file(&root.access_key, root.secret_key.expose());
     for path in volumes.iter().take(COPIES).map(|volume| volume.join(NAME)) {
-        if matches!(read_private_file(&path), Ok(None))
+        if matches!(read_volume_secret(&path), Ok(None))
             && let Err(error) = create_private_file(&path, text.as_bytes())
         {
             tracing::warn!(path = %path.display(), %error, "the root credentials could not be copied to this volume");
@@ -114,7 +114,7 @@ pub(super) fn copy_to_volumes(root: &LoadedCredentials, volumes: &[PathBuf]) {
 
 fn read(path: &Path) -> Result<Option<LoadedCredentials>, Error> {
     let failed = |reason: String| Error::Credentials { path: path.to_owned(), reason };
-    let text = match read_private_file(path) {
+    let text = match read_volume_secret(path) {
         Ok(Some(text)) => zeroize::Zeroizing::new(text),
         Ok(None) => return Ok(None),
         Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => {

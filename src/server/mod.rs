@@ -220,6 +220,18 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
     }
 }
 
+/// Begins to record the volumes and the newest commit in the state directory.
+fn keep_state_files(
+    config: &Config,
+    opened: &OpenedStorage,
+    store: &Arc<Store>,
+) -> Result<Option<LastCommit>, Error> {
+    if let OpenedStorage::Volumes(opened) = opened {
+        opened.remember_added(config, store)?;
+    }
+    LastCommit::check(config, opened, store)
+}
+
 /// Starts the store, the jobs and the listeners on open storage.
 fn start_on(
     opened: &OpenedStorage,
@@ -237,7 +249,7 @@ fn start_on(
         credentials::load_or_generate(&config.credentials, &credential_files, machine.entropy.as_ref())?;
     let (store, layout) = open_store(config, opened, &root, &machine)?;
     let store = Arc::new(with_rules(store, config, access));
-    let last_commit = LastCommit::check(config, opened, &store)?;
+    let last_commit = keep_state_files(config, opened, &store)?;
     let mut banner = StartupBanner::new(config, opened, &root, addresses).with_layout(layout, &store)?;
     banner.webdav = pages.webdav_address;
     let is_stopping = Arc::new(AtomicBool::new(false));

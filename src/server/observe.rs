@@ -6,10 +6,13 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::Error;
+use super::plan;
 use super::plan::DirectoryState;
 use super::plan::ObservedDirectory;
 use super::plan::Plan;
+use super::remembered::RememberedVolume;
 use holdall_core::sys::disk::Disk;
+use holdall_core::sys::disk::FileSystemId;
 use holdall_core::sys::disk::MINIO;
 use holdall_core::sys::disk::RealDisk;
 use holdall_core::sys::disk::danger_inside;
@@ -25,6 +28,54 @@ use holdall_store::store::METADATA;
 
 /// Subdirectory of a volume with the part files.
 const PARTS: &str = "blobs";
+
+/// Reads the directories of a start, and plans it. Nothing is written.
+pub(super) fn plan_start(
+    disk: &Arc<dyn Disk>,
+    given: &[PathBuf],
+    remembered: &[RememberedVolume],
+) -> Result<(Vec<ObservedDirectory>, Plan), Error> {
+    let observed = observe_all(disk, given)?;
+    if !observed.iter().any(|directory| directory.state.is_volume()) {
+        observed.iter().try_for_each(|directory| check_unused(disk, directory, remembered))?;
+    }
+    let plan = plan::plan(&observed, remembered)?;
+    Ok((observed, plan))
+}
+
+/// Refuses a new deployment in a directory that only seems unused, because a disk is unmounted or was replaced.
+fn check_unused(
+    disk: &Arc<dyn Disk>,
+    ObservedDirectory { path, state, .. }: &ObservedDirectory,
+    remembered: &[RememberedVolume],
+) -> Result<(), Error> {
+    if let Some(problem) = Volume::pool_problem(disk.as_ref(), path) {
+        return Err(Error::Other(format!("{}: {problem}. Nothing was written", path.display())));
+    }
+    let known = remembered.iter().find(|volume| volume.path == *path);
+    let Some(known) = known.filter(|_| matches!(state, DirectoryState::Missing | DirectoryState::Empty))
+    else {
+        return Ok(());
+    };
+    let survives = |other: &&RememberedVolume| {
+        let volume = || Volume::open(Arc::clone(disk), &other.path);
+        other.deployment == known.deployment
+            && volume().is_ok_and(|it| it.deployment().to_string() == known.deployment)
+    };
+    let survivors = Vec::from_iter(remembered.iter().filter(survives));
+    // If the volume itself is among them, the operator has moved it.
+    if let Some(other) =
+        survivors.first().filter(|_| survivors.iter().all(|other| other.volume != known.volume))
+    {
+        return Err(Error::Other(format!(
+            "{} has no data, but its deployment has another volume, {}. Nothing was written. Mount the disk, or name all \
+             volumes in storage.volumes. If you want a new deployment, start once with --new-deployment",
+            path.display(),
+            other.path.display()
+        )));
+    }
+    Ok(())
+}
 
 /// Reads the given directories, and all others that their rosters contain.
 pub(super) fn observe_all(disk: &Arc<dyn Disk>, given: &[PathBuf]) -> Result<Vec<ObservedDirectory>, Error> {
@@ -126,7 +177,12 @@ fn observe(disk: &Arc<dyn Disk>, path: &Path, is_given: bool) -> Result<Observed
         has_metadata: false,
         roster: None,
         on_root: is_on_root(path),
+        file_system: FileSystemId::of(path),
     };
+    if let Some(problem) = Volume::pool_problem(disk.as_ref(), path) {
+        observed.state = DirectoryState::Unreadable(problem);
+        return Ok(observed);
+    }
     let names = match disk.list(path) {
         Ok(names) => names,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(observed),

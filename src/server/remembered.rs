@@ -7,13 +7,21 @@
 use std::io;
 use std::path::Path;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
+use holdall_core::base::DeploymentId;
+use holdall_core::base::VolumeId;
 use holdall_core::sys::disk::Disk;
 use holdall_core::sys::disk::FileLock;
+use holdall_core::sys::disk::FileSystemId;
+use holdall_core::sys::disk::is_on_root;
+use holdall_core::sys::disk::is_temporary;
 use holdall_core::sys::disk::read_file;
 use holdall_core::sys::disk::replace_file;
 use holdall_core::sys::timer;
+use holdall_engines::volume::Roster;
+use holdall_store::store::Store;
 
 /// Name of the file in the state directory.
 const NAME: &str = "volumes.json";
@@ -44,6 +52,23 @@ pub(super) struct RememberedVolume {
     pub(super) volume: String,
     /// True if the volume was on the root file system.
     pub(super) on_root: bool,
+    /// `None` in memory, and in the files of earlier releases.
+    #[serde(default)]
+    pub(super) file_system: Option<FileSystemId>,
+}
+
+impl RememberedVolume {
+    /// Describes a volume that is present.
+    pub(super) fn new(path: &Path, deployment: DeploymentId, volume: VolumeId) -> Self {
+        let (deployment, volume) = (deployment.to_string(), volume.to_string());
+        Self {
+            path: path.to_owned(),
+            deployment,
+            volume,
+            on_root: is_on_root(path),
+            file_system: FileSystemId::of(path),
+        }
+    }
 }
 
 /// Contents of the file, as JSON. The newest entry is the last one.
@@ -68,12 +93,42 @@ pub(super) fn remember(disk: &dyn Disk, directories: &[PathBuf], used: &[Remembe
             Err(error) => reasons.push(format!("{}: {error}", directory.display())),
         }
     }
+    if used.iter().all(|volume| is_temporary(&volume.path)) {
+        return;
+    }
     let reasons =
         if reasons.is_empty() { "there is no state directory".to_owned() } else { reasons.join("; ") };
-    tracing::info!(
+    tracing::warn!(
         reasons,
         "the server cannot remember its volumes: if all disks are missing at a later start, it will not notice; set storage.state_directory"
     );
+}
+
+/// Remembers each volume that joins the roster, until the store is closed. The configuration may never name it.
+pub(super) fn remember_added(
+    disk: Arc<dyn Disk>,
+    directories: Vec<PathBuf>,
+    roster: &Roster,
+    store: &Arc<Store>,
+) -> io::Result<()> {
+    let (deployment, mut known) = (roster.deployment, Vec::from_iter(roster.belonging().map(|it| it.volume)));
+    let (mut changes, store) = (store.volumes().changes(), Arc::downgrade(store));
+    let runtime = tokio::runtime::Builder::new_current_thread().build()?;
+    let follow = move || {
+        while runtime.block_on(changes.changed()).is_ok() {
+            let mut added = store.upgrade().map(|store| store.volumes().list()).unwrap_or_default();
+            added.retain(|volume| !known.contains(&volume.id));
+            for volume in added {
+                remember(
+                    disk.as_ref(),
+                    &directories,
+                    &[RememberedVolume::new(&volume.path, deployment, volume.id)],
+                );
+                known.push(volume.id);
+            }
+        }
+    };
+    std::thread::Builder::new().name("volume-list".to_owned()).spawn(follow).map(drop)
 }
 
 /// Adds the volumes to the file of a state directory, unless it contains them.

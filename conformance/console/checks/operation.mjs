@@ -32,10 +32,11 @@ const UNPROTECTED = "Your data is not fully protected";
 /** The type of that file system in `statfs(2)`. */
 const TMPFS = 0x01021994;
 
-/** Shows the page the status of a server whose volumes have disks of their own, which those of a check never have. @param {Visitor} visitor */
+/** Shows the page the status of a server whose volumes and backups have disks of their own, which those of a check never have. @param {Visitor} visitor */
 const onOwnDisks = ({ page }) => page.route("**/admin/v1/status", async (route) => {
   const response = await route.fetch();
   const status = await response.json();
+  for (const plan of status.recovery?.backups ?? []) delete plan.hazard;
   await route.fulfill({ response, json: { ...status, protection: { ...status.protection, hazard: null } } });
 });
 
@@ -51,7 +52,9 @@ async function newServer(root, server) {
 async function backups(root, server) {
   const location = join(server.folder, "backups");
   await server.bucket("saved", { file: "12345" });
-  const hazard = statfsSync(server.folder).type === TMPFS ? "A volume is in memory" : "Volumes share a disk";
+  const [hazard, backupHazard] = statfsSync(server.folder).type === TMPFS
+    ? ["A volume is in memory", "The backup is in memory"]
+    : ["Volumes share a disk", "The backup shares a disk with the data"];
   await overviewSays(root, UNPROTECTED, [hazard, "No backup", "No mail server"]);
   await onOwnDisks(root);
   await root.page.getByRole("link", { name: "No backup" }).click();
@@ -75,6 +78,9 @@ async function backups(root, server) {
   assert.deepEqual([plan.every, plan.keep, plan.last.objects], ["1d", 7, 1]);
   await root.picture("backups");
   await overviewSays(root, "No faults found", ["No mail server"]);
+  await root.page.unrouteAll({ behavior: "wait" });
+  await root.page.reload();
+  await overviewSays(root, UNPROTECTED, [hazard, backupHazard, "No mail server"]);
   const reader = await signIn(root, server, await personWith(server, "holdall:ListBackupPlans"));
   await reader.go("backups");
   await reader.sees(location);

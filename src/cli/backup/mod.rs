@@ -30,6 +30,7 @@ use crate::cli::settings;
 use crate::server;
 use holdall_core::base::Timestamp;
 use holdall_core::s3::date;
+use holdall_core::sys::disk::StorageHazard;
 use holdall_core::sys::timer;
 use holdall_front::api::admin::recovery::wire::BackupDocument;
 use holdall_front::api::admin::recovery::wire::BackupPlanDocument;
@@ -348,6 +349,7 @@ fn create(remote: &mut AdminClient, options: &RemoteArgs, request: &NewBackup) -
         human::size(backup.written_bytes)
     ));
     archive_note(backup).into_iter().for_each(|note| text.push(note));
+    hazard(&plan).iter().for_each(|hazard| text.push(format_args!("Warning: {hazard}.")));
     retention(&plan).iter().for_each(|keep| text.push(format_args!("Only the newest {keep} are kept.")));
     match &plan.locked_until {
         Some(until) => text.push(format_args!("Its files are locked until {until}.")),
@@ -366,6 +368,15 @@ fn create(remote: &mut AdminClient, options: &RemoteArgs, request: &NewBackup) -
         );
     }
     options.print(&plan, text)
+}
+
+/// Says why the backups of a plan would be lost together with the deployment.
+pub(super) fn hazard(plan: &BackupPlanDocument) -> Option<String> {
+    let reason = match plan.hazard? {
+        StorageHazard::InMemory => "in memory, so a restart of the machine deletes them",
+        StorageHazard::SharedDisk => "on the disk of a volume, and fail with it",
+    };
+    Some(format!("the backups in {} are {reason}", plan.target))
 }
 
 /// Describes the backups that a plan keeps, unless it keeps all.

@@ -1,5 +1,6 @@
 //! Credentials for requests to the admin API.
 
+use std::io;
 use std::path::Path;
 
 use anyhow::Context as _;
@@ -14,6 +15,7 @@ use holdall_core::auth::Secret;
 use holdall_core::config;
 use holdall_core::config::Config;
 use holdall_core::sys::disk::read_private_file;
+use holdall_core::sys::disk::read_volume_secret;
 
 /// Access key and secret key of the root user.
 type RootKeys = (String, Secret);
@@ -28,7 +30,8 @@ const PACKAGED_FILE: &str = "/var/lib/holdall/data/credentials.toml";
 /// it has generated.
 pub(super) fn find(file: Option<&Path>, server: Option<&Config>) -> anyhow::Result<RootKeys> {
     if let Some(file) = file {
-        return read(file)?.with_context(|| format!("there is no file {}", file.display()));
+        return read(file, read_private_file)?
+            .with_context(|| format!("there is no file {}", file.display()));
     }
     let configured = || of_minio().or_else(|| find_root_credentials(server?));
     match (variable("credentials.access_key"), variable("credentials.secret_key")) {
@@ -44,6 +47,7 @@ pub(super) fn find(file: Option<&Path>, server: Option<&Config>) -> anyhow::Resu
 /// Returns the credentials of a server that was started in this directory without arguments, or else of that in the address file,
 /// or else of the packaged service if the user may read them.
 fn generated() -> anyhow::Result<Option<RootKeys>> {
+    let read = |file: &Path| read(file, read_volume_secret);
     match (read(Path::new(DEFAULT_FILE))?, address_file::credentials_file()) {
         (None, Some(file)) => read(&file),
         (None, None) => Ok(read(Path::new(PACKAGED_FILE)).ok().flatten()),
@@ -57,8 +61,8 @@ fn of_minio() -> Option<RootKeys> {
     Some((access_key, Secret::new(secret_key.to_string())))
 }
 
-fn read(file: &Path) -> anyhow::Result<Option<RootKeys>> {
-    let text = read_private_file(file).with_context(|| format!("cannot read {}", file.display()))?;
+fn read(file: &Path, read_text: fn(&Path) -> io::Result<Option<String>>) -> anyhow::Result<Option<RootKeys>> {
+    let text = read_text(file).with_context(|| format!("cannot read {}", file.display()))?;
     let Some(text) = text.map(Zeroizing::new) else { return Ok(None) };
     let (access_key, secret_key) = config::read_credentials_file(file, &text)?;
     Ok(Some((access_key, Secret::new(secret_key.to_string()))))

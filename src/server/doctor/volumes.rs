@@ -8,11 +8,11 @@ use super::Diagnosis;
 use crate::server::Error;
 use crate::server::layout::MORE_VOLUMES;
 use crate::server::observe::absolute_path;
-use crate::server::observe::observe_all;
-use crate::server::plan;
+use crate::server::observe::plan_start;
 use crate::server::plan::Plan;
 use crate::server::plan::PlanError;
 use crate::server::remembered;
+use crate::server::volumes::state_directories;
 use holdall_core::config::Config;
 use holdall_core::config::DataLayout;
 use holdall_core::config::MINIO_PARITY;
@@ -59,7 +59,7 @@ fn examine_start(config: &Config, layout: &DataLayout, paths: &[PathBuf]) -> Vec
         false => remembered::read(disk.as_ref(), &config.storage.state_directories),
     };
     let mount = "mount the disk, or correct storage.volumes (docs/guides/volumes.md)";
-    let planned = observe_all(&disk, paths).and_then(|observed| Ok(plan::plan(&observed, &remembered)?));
+    let planned = plan_start(&disk, paths, &remembered).map(|(_, plan)| plan);
     let volumes = match &planned {
         Ok(Plan::Open(open)) => open.roster.belonging().count(),
         _ => paths.len(),
@@ -83,6 +83,12 @@ fn examine_start(config: &Config, layout: &DataLayout, paths: &[PathBuf]) -> Vec
         }
         Ok(Plan::NewDeployment(_) | Plan::Adopt(_)) => Vec::new(),
     };
+    let directories = state_directories(config);
+    if !directories.is_empty() && directories.iter().all(|path| check_writable(path).is_err()) {
+        let problem =
+            "no state directory is writable, so a start without its disks would create an empty deployment";
+        found.push(Diagnosis::warning("volumes", problem.to_owned(), "set storage.state_directory"));
+    }
     found.extend(examine_parity(layout, volumes));
     for path in paths {
         if let Err(error) = check_writable(path) {

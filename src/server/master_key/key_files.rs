@@ -17,9 +17,9 @@ use crate::server::Error;
 use holdall_core::config::Credentials;
 use holdall_core::crypto::KeyRing;
 use holdall_core::crypto::MasterKey;
-use holdall_core::sys::disk::read_private_file;
 use holdall_core::sys::disk::read_short_file;
 use holdall_core::sys::disk::read_text_file;
+use holdall_core::sys::disk::read_volume_secret;
 use holdall_core::sys::disk::replace_private_file;
 use holdall_store::store::KEY_FILE;
 
@@ -185,7 +185,7 @@ pub(super) fn write<'a>(stored: &[u8], volumes: impl IntoIterator<Item = &'a Pat
 
 fn write_one(stored: &[u8], path: &Path, must_exist: bool) -> io::Result<()> {
     let text = Zeroizing::new(hex::encode(stored));
-    match read_private_file(path) {
+    match read_volume_secret(path) {
         Ok(Some(there)) if there == *text => Ok(()),
         Ok(None) if !must_exist => Ok(()),
         _ => replace_private_file(path, text.as_bytes()),

@@ -50,13 +50,17 @@ use crate::base::VolumeId;
 use crate::sys::disk::Disk;
 use crate::sys::disk::FileLock;
 use crate::sys::disk::FileStat;
+use crate::sys::disk::Medium;
 use crate::sys::disk::NewFile;
 use crate::sys::disk::Space;
-use crate::sys::disk::is_in_memory;
+use crate::sys::disk::is_readable_by_others;
 use crate::sys::disk::is_temporary;
+use crate::sys::disk::lacks_modes;
 use crate::sys::disk::minio_data_around;
+use crate::sys::disk::unmounted_branch;
 use crate::sys::failpoint::failpoint;
 use crate::sys::machine::device_number;
+use crate::sys::machine::is_on_fuse;
 use flushes::SlowFlushes;
 
 pub use crate::base::erasure::CELL_BLOCKS_MAX;
@@ -129,7 +133,9 @@ pub struct Volume {
     has_direct_writes: Arc<AtomicBool>,
     /// Device number of the file system, if it is known.
     device: Option<String>,
-    is_in_memory: bool,
+    media: Vec<Medium>,
+    /// `true` if its file system lets other users read all its files. It is known once the volume is locked.
+    lacks_modes: bool,
     /// Directory of a MinIO server that contained the volume when it was opened.
     minio_around: Option<PathBuf>,
     /// Lock that keeps other processes from opening the volume.
@@ -167,8 +173,27 @@ impl Volume {
 
     /// Opens a formatted volume. Fails with [`VolumeErrorKind::Missing`] if there is no identity file.
     pub fn open(disk: Arc<dyn Disk>, root: &Path) -> Result<Self, Error> {
+        if let Some(problem) = Self::pool_problem(disk.as_ref(), root) {
+            return Err(Error::io("open", root, std::io::Error::other(problem)));
+        }
         let identity = VolumeIdentity::read(disk.as_ref(), root)?;
         Ok(Self::with(disk, root, identity))
+    }
+
+    /// Returns why a directory on a pool of disks shows only a part of its files. Writing there would mix two states.
+    #[doc(hidden)]
+    pub fn pool_problem(disk: &dyn Disk, root: &Path) -> Option<String> {
+        unmounted_branch(root).or_else(|| {
+            let is_formatted = is_on_fuse(root) && !is_temporary(root) && VolumeIdentity::read(disk, root).is_ok();
+            let found = is_formatted.then(|| disk.list(&root.join("blobs")).unwrap_or_default())?;
+            let missing = (0..=u8::MAX).filter(|number| !found.contains(&format!("{number:02x}"))).count();
+            (missing > 0).then(|| {
+                format!(
+                    "{missing} of the directories blobs/00 to blobs/ff are missing; mount all disks of its pool, or create \
+                     them if they are lost"
+                )
+            })
+        })
     }
 
     fn with(disk: Arc<dyn Disk>, root: &Path, identity: VolumeIdentity) -> Self {
@@ -181,7 +206,8 @@ impl Volume {
             slow_flushes: None,
             has_direct_writes: Arc::new(AtomicBool::new(true)),
             device: device_number(root),
-            is_in_memory: is_in_memory(root),
+            media: Medium::all_of(root),
+            lacks_modes: false,
             minio_around: minio_data_around(root),
             _lock: None,
         }
@@ -190,6 +216,8 @@ impl Volume {
     /// Stores the lock of the volume, so that it is released when the volume is closed.
     pub fn hold(&mut self, lock: FileLock) {
         self._lock = Some(lock);
+        self.lacks_modes =
+            is_readable_by_others(&self.root.join(LOCK)).unwrap_or(false) && lacks_modes(&self.root);
     }
 
     /// Locks the directory of a volume. Returns `None` if another process has the lock.
@@ -233,10 +261,16 @@ impl Volume {
         self.device.as_deref()
     }
 
-    /// Returns whether a restart of the machine empties the volume.
+    /// Returns the media of the volume.
     #[doc(hidden)]
-    pub const fn is_in_memory(&self) -> bool {
-        self.is_in_memory
+    pub fn media(&self) -> &[Medium] {
+        &self.media
+    }
+
+    /// Returns whether other users can read its files, whatever their modes are.
+    #[doc(hidden)]
+    pub const fn lacks_modes(&self) -> bool {
+        self.lacks_modes
     }
 
     /// Returns the directory of a MinIO server that contained the volume when it was opened.

@@ -17,6 +17,7 @@ use crate::local::membership::PrivateFile;
 use crate::local::membership::VolumeState;
 use crate::local::membership::VolumeStatus;
 use crate::store::Store;
+use crate::sys::disk::Medium;
 use crate::sys::disk::danger_inside;
 
 /// Number of part files that one call to a disk lists.
@@ -55,11 +56,12 @@ impl<'a> Volumes<'a> {
         self.store.local_volumes.members().slot(id)?.volume()?.device().map(str::to_owned)
     }
 
-    /// Returns whether a restart of the machine empties a volume.
+    /// Returns the media of each active volume that is present.
     #[doc(hidden)]
-    pub fn is_in_memory(self, id: VolumeId) -> bool {
+    pub fn media(self) -> Vec<Vec<Medium>> {
         let members = self.store.local_volumes.members();
-        members.slot(id).and_then(|slot| slot.volume()).is_some_and(|volume| volume.is_in_memory())
+        let active = self.list().into_iter().filter(|volume| volume.state == VolumeState::Active);
+        active.filter_map(|volume| Some(members.slot(volume.id)?.volume()?.media().to_vec())).collect()
     }
 
     /// Returns a sentence for each volume that lay inside the data of a MinIO server when it was opened.
@@ -75,6 +77,16 @@ impl<'a> Volumes<'a> {
             ))
         });
         dangers.collect()
+    }
+
+    /// Returns a sentence for each volume whose file system shows its files to other users.
+    #[doc(hidden)]
+    pub fn without_modes(self) -> Vec<String> {
+        let problem = "keeps no file modes, so other users can access its keys and objects; mount it with umask=077 or the like";
+        let members = self.store.local_volumes.members();
+        let open =
+            members.slots().iter().filter_map(|slot| slot.volume()).filter(|volume| volume.lacks_modes());
+        open.map(|volume| format!("{} {problem}", volume.root().display())).collect()
     }
 
     /// Returns the ids of all volumes of the deployment, also of absent ones.

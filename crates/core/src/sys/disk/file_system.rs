@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use rustix::fs::Access;
 use rustix::io::Errno;
 
+use crate::sys::machine::file_system_of;
 use crate::sys::os;
 
 /// Type of the file systems that keep files in memory only (`statfs(2)`): tmpfs and ramfs.
@@ -56,8 +57,14 @@ pub fn is_in_memory(path: &Path) -> bool {
     rustix::fs::statfs(path).is_ok_and(|system| IN_MEMORY.contains(&(system.f_type as u64 & 0xffff_ffff)))
 }
 
+/// Returns the highest ancestor of an existing path on the same file system.
+pub(super) fn mount_point_of(path: &Path) -> Option<PathBuf> {
+    let (path, device) = (path.canonicalize().ok()?, file_system_of(path).ok());
+    path.ancestors().take_while(|path| file_system_of(path).ok() == device).last().map(Path::to_owned)
+}
+
 /// Returns the name of the disk with this device number. A partition belongs to the disk above it.
-fn disk_of(device: u64) -> String {
+pub(super) fn disk_of(device: u64) -> String {
     let (major, minor) = (rustix::fs::major(device as _), rustix::fs::minor(device as _));
     let number = format!("{major}:{minor}");
     let Ok(path) = std::fs::canonicalize(Path::new("/sys/dev/block").join(&number)) else { return number };

@@ -88,15 +88,24 @@ pub fn lacks_modes(directory: &Path) -> bool {
 }
 
 /// Reads a complete small text file; `None` if it does not exist. Fails with `PermissionDenied` if other users can
-/// read or change it, and `chmod` would prevent that.
+/// read or change it.
 pub fn read_private_file(path: &Path) -> io::Result<Option<String>> {
+    read_unless_open(path, || false)
+}
+
+/// The same for a file that the server keeps in a volume. It is accepted on a file system without modes, which the status reports.
+pub fn read_volume_secret(path: &Path) -> io::Result<Option<String>> {
+    read_unless_open(path, || path.parent().is_some_and(lacks_modes))
+}
+
+fn read_unless_open(path: &Path, may_be_open: impl FnOnce() -> bool) -> io::Result<Option<String>> {
     let mut file = match File::open(path) {
         Ok(file) => file,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(error) => return Err(error),
     };
     let mode = file.metadata()?.permissions().mode();
-    if mode & 0o077 != 0 && !path.parent().is_some_and(lacks_modes) {
+    if mode & 0o077 != 0 && !may_be_open() {
         let message = format!("others than its owner may use it (mode {:04o})", mode & 0o7777);
         return Err(io::Error::new(io::ErrorKind::PermissionDenied, message));
     }

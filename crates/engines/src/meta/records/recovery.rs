@@ -10,6 +10,7 @@ use sha2::Sha256;
 use super::Record;
 use crate::base::Timestamp;
 use crate::s3::date;
+use crate::sys::disk::StorageHazard;
 
 /// The backups to one target.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,6 +47,8 @@ pub struct BackupPlan {
     pub includes_archived: bool,
     /// Time of the last backup that the schedule has read completely, if it was sound.
     pub verified: Option<Timestamp>,
+    /// The reason why the folder of the last backup would be lost together with the deployment.
+    pub hazard: Option<StorageHazard>,
 }
 
 /// The times of the backups in one repository. The archive keeps the content that they reference.
@@ -70,12 +73,13 @@ pub struct BackupLocks {
 }
 
 impl Record for BackupPlan {
-    const FORMAT: u8 = 3;
+    const FORMAT: u8 = 4;
 
     fn added_since(format: u8) -> usize {
         match format {
-            ..2 => 10,
-            2 => 2,
+            ..2 => 11,
+            2 => 3,
+            3 => 1,
             _ => 0,
         }
     }

@@ -1,7 +1,5 @@
 //! The documents about the protection of the data and the usable space, as `docs/openapi.json` describes them.
 
-use std::collections::HashSet;
-
 use serde::Deserialize;
 use serde::Serialize;
 
@@ -16,6 +14,7 @@ use crate::store::VolumeLabel;
 use crate::store::VolumeRole;
 use crate::store::VolumeState;
 use crate::store::capacity;
+use crate::sys::disk::StorageHazard;
 
 /// A parity is worth its advice if it adds more than this part to the usable space: one twentieth.
 const GAIN_DIVISOR: u64 = 20;
@@ -45,7 +44,7 @@ pub struct ProtectionReport {
     pub metadata_tolerance: u64,
     /// The reason why one event can take more volumes than that.
     #[serde(default)]
-    pub hazard: Option<VolumeHazard>,
+    pub hazard: Option<StorageHazard>,
     /// Class of the volumes that a commit waits for; null if too few volumes have a class.
     pub commits_wait_for: Option<String>,
     pub pools: Vec<PoolReport>,
@@ -64,33 +63,6 @@ pub struct ProtectionReport {
     pub lost_objects: Vec<DamagedPart>,
     /// Facts that an operator should know, and that endanger no data.
     pub notices: Vec<String>,
-}
-
-/// A place of volumes that makes their copies worthless.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum VolumeHazard {
-    InMemory,
-    SharedFileSystem,
-}
-
-impl VolumeHazard {
-    /// Returns the worse hazard of volumes. Each has the device of its file system, and `true` if that is in memory.
-    fn of(volumes: &[(Option<String>, bool)]) -> Option<Self> {
-        let mut devices = HashSet::new();
-        let is_shared =
-            volumes.iter().filter_map(|(device, _)| device.as_ref()).any(|it| !devices.insert(it));
-        let is_in_memory = volumes.iter().any(|(_, is_in_memory)| *is_in_memory);
-        is_in_memory.then_some(Self::InMemory).or(is_shared.then_some(Self::SharedFileSystem))
-    }
-
-    /// Describes the hazard.
-    pub const fn text(self) -> &'static str {
-        match self {
-            Self::InMemory => "a volume is in memory, so a restart of the machine empties it",
-            Self::SharedFileSystem => "several volumes are on one file system, and fail together",
-        }
-    }
 }
 
 /// Number of blobs that are stored in one way.
@@ -208,9 +180,6 @@ impl ProtectionReport {
             volumes.iter().filter(|volume| volume.metadata.as_ref().is_some_and(|replica| replica.voter));
         let voters: Vec<_> = voters.map(|volume| (label(volume).class, volume.health.is_usable())).collect();
         let active = volumes.iter().filter(|volume| volume.state == VolumeState::Active);
-        let place =
-            |it: &store::VolumeStatus| (store.volumes().device(it.id), store.volumes().is_in_memory(it.id));
-        let hazard = VolumeHazard::of(&Vec::from_iter(active.clone().map(place)));
         let labels: Vec<VolumeLabel> = active.map(label).collect();
         let notice = idle_classes(&labels, redundancy.replicas).filter(|_| pools.len() == 1);
         let data_tolerance = protection.data_tolerance.map(|volumes| volumes as u64);
@@ -223,7 +192,7 @@ impl ProtectionReport {
             tolerance: data_tolerance.map(|data| data.min(metadata_tolerance)),
             data_tolerance,
             metadata_tolerance,
-            hazard,
+            hazard: StorageHazard::among(&store.volumes().media()),
             commits_wait_for: commit_class(&voters).map(|class| class.name().to_owned()),
             pools: pools.into_iter().map(PoolReport::from).collect(),
             blobs_by_scheme: schemes.map(|(scheme, blobs)| SchemeCount { scheme, blobs }).collect(),

@@ -94,11 +94,3 @@ fn a_pool_without_free_space_is_a_reason() {
     assert_eq!(report(8 << 20).full_pool(), None);
     assert!(report(216 << 10).full_pool().unwrap().starts_with("the hdd volumes that answer are full"));
 }
-
-#[test]
-fn volumes_in_memory_or_on_one_file_system_are_a_hazard() {
-    let on = |device: &str| (Some(device.to_owned()), false);
-    assert_eq!(VolumeHazard::of(&[on("8:1"), on("8:17"), (None, false), (None, false)]), None);
-    assert_eq!(VolumeHazard::of(&[on("8:1"), on("8:17"), on("8:1")]), Some(VolumeHazard::SharedFileSystem));
-    assert_eq!(VolumeHazard::of(&[on("8:1"), on("8:1"), (None, true)]), Some(VolumeHazard::InMemory));
-}

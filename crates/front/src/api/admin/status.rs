@@ -166,8 +166,10 @@ async fn add_data(
     }
     let replicas = health::missing_metadata_replicas(volumes, state.backend.metadata_replicas_max());
     survey.add_problems(ComponentKind::Data, "", replicas);
-    let inside_minio = state.store.upgrade().into_iter().flat_map(|store| store.volumes().inside_minio());
-    survey.add_problems(ComponentKind::Deployment, "", inside_minio);
+    if let Some(store) = state.store.upgrade() {
+        survey.add_problems(ComponentKind::Deployment, "", store.volumes().inside_minio());
+        survey.add_problems(ComponentKind::Deployment, "", store.volumes().without_modes());
+    }
     Ok(protection)
 }
 

@@ -48,6 +48,9 @@ impl Membership {
         if let Some(minio) = minio_data_around(path) {
             return Err(refused(format!("it {}", danger_inside(&minio))));
         }
+        if let Some(problem) = Volume::pool_problem(self.disk.as_ref(), path) {
+            return Err(refused(problem));
+        }
         let names = match self.disk.list(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
             listed => listed.map_err(|error| refused(error.to_string()))?,

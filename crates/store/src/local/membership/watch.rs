@@ -287,6 +287,7 @@ fn check_absent(disk: Arc<dyn Disk>, path: &Path, (id, deployment): (VolumeId, D
     if let Err(error) = VolumeIdentity::raise_format(disk.as_ref(), path) {
         tracing::warn!(%error, "the format of this release could not be recorded on a volume");
     }
+    volume.measure_flushes();
     // If the roster cannot be read, it will be written again.
     let roster = Roster::read(disk.as_ref(), path).unwrap_or_default();
     VolumeCheck::Returned(Box::new(volume), roster)

@@ -26,6 +26,8 @@ use crate::recovery::refuse;
 use crate::s3::name::ObjectKey;
 use crate::store::Error;
 use crate::sys::disk;
+use crate::sys::disk::Medium;
+use crate::sys::disk::StorageHazard;
 use crate::sys::disk::resolve_links;
 use crate::sys::timer;
 
@@ -59,6 +61,17 @@ impl Backups<'_> {
             self.take_over(target, &repository).await?;
         }
         Ok(repository)
+    }
+
+    /// Records a failure in a schedule if its next backup would fail too. A request can also fail through a mistake in itself.
+    pub(super) async fn record_broken_target(self, plan: &BackupPlan) -> Result<(), Error> {
+        let usable = async {
+            self.check_writable(&self.unseal(&plan.target)?).await?;
+            self.open(plan).await
+        };
+        let (Some(_), Err(error)) = (plan.every, usable.await) else { return Ok(()) };
+        let failure = Some((self.store.clock.now(), error.to_string()));
+        self.change(&plan.name, |plan| Some(BackupPlan { failure: failure.clone(), ..plan? })).await.map(drop)
     }
 
     /// Adopts the fencing token of the newest backup in a repository, if that is from another branch of history.
@@ -188,6 +201,13 @@ impl Backups<'_> {
             }
         };
         place.map_or(Ok(()), |place| refuse(format!("{name} is inside {place}, and would be lost with it")))
+    }
+
+    /// Returns the hazard of a folder. It is only reported, because such a backup still helps after a mistake.
+    pub(super) async fn hazard_of(self, files: &TargetFiles) -> Result<Option<StorageHazard>, Error> {
+        let TargetFiles::Folder(root, threads) = files else { return Ok(None) };
+        let (root, volumes) = (root.clone(), self.store.volumes().media());
+        threads.run(move || StorageHazard::of(&Medium::all_of(&root), &volumes)).await
     }
 
     /// Refuses a folder in which the server can create no file.

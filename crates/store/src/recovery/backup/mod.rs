@@ -83,13 +83,18 @@ impl Backups<'_> {
         options: BackupOptions,
     ) -> Result<BackupPlan, RecoveryError> {
         let (name, plans) = (&target.location, self.plans().await?);
-        let is_known = plans.iter().any(|plan| plan.name == *name);
+        let known = plans.iter().find(|plan| plan.name == *name);
+        let is_known = known.is_some();
         if plans.len() >= PLANS_MAX && !is_known {
             return refuse(format!(
                 "there are {PLANS_MAX} targets already; remove one with `holdall backup remove`"
             ));
         }
-        let repository = self.claim_target(target, is_known, options.takes_over).await?;
+        let repository = self.claim_target(target, is_known, options.takes_over).await;
+        if let (Err(_), Some(plan)) = (&repository, known) {
+            self.record_broken_target(plan).await?;
+        }
+        let repository = repository?;
         let had_archived = (!is_known || options.takes_over)
             && repository.newest_sound_manifest().await?.origin.includes_archived;
         let (sealed, now) = (self.seal(target)?, self.store.clock.now());
@@ -141,11 +146,22 @@ impl Backups<'_> {
             None => tracing::info!(target = plan.name, "a backup is complete"),
         }
         let record = |now: Option<BackupPlan>| {
-            let (now, BackupPlan { last, failure, omission, locks, verified, .. }) = (now?, after.clone());
+            let (now, BackupPlan { last, failure, omission, locks, verified, hazard, .. }) =
+                (now?, after.clone());
             // A request that came during the backup wants a later moment.
             let requested = now.requested.filter(|requested| Some(*requested) != plan.requested);
             let begins_branch = now.begins_branch && (after.begins_branch || !plan.begins_branch);
-            Some(BackupPlan { requested, last, failure, omission, begins_branch, locks, verified, ..now })
+            Some(BackupPlan {
+                requested,
+                last,
+                failure,
+                omission,
+                begins_branch,
+                locks,
+                verified,
+                hazard,
+                ..now
+            })
         };
         self.change(&plan.name, record).await.map(drop)
     }
@@ -178,6 +194,7 @@ impl Backups<'_> {
             repository.verify_and_remove(&manifest.summary.id).await?;
             plan.verified = Some(time);
         }
+        plan.hazard = self.hazard_of(&repository.files).await?;
         (plan.omission, plan.last) =
             (self.describe_omission(&manifest).await?, Some(manifest.summary.clone()));
         let pruned = repository.prune(plan, self.store).await;

@@ -63,6 +63,7 @@ impl Repository {
     /// Opens the repository in a target.
     pub async fn open(target: &BackupTarget, machine: &Machine) -> Result<Self, RecoveryError> {
         let (files, place) = (TargetFiles::new(target, Arc::clone(&machine.clock))?, &target.location);
+        files.check_mounted().await?;
         let Some(bytes) = files.get(DESCRIPTION).await? else {
             let advice = match files {
                 TargetFiles::Folder(..) => "; is its disk mounted?",
@@ -105,6 +106,7 @@ impl Repository {
         machine: &Machine,
     ) -> Result<Self, RecoveryError> {
         let files = TargetFiles::new(target, Arc::clone(&machine.clock))?;
+        files.check_mounted().await?;
         if files.get(DESCRIPTION).await?.is_none() {
             if files.get(OWNER).await?.is_some() {
                 return Err(RecoveryError::Damaged { name: DESCRIPTION.to_owned(), reason: "is missing" });

@@ -26,6 +26,7 @@ use crate::sys::disk::Disk as _;
 use crate::sys::disk::RealDisk;
 use crate::sys::disk::read_file;
 use crate::sys::disk::replace_file;
+use crate::sys::disk::unmounted_branch;
 
 /// Maximum length of a folder's path or a URL in bytes.
 const LOCATION_BYTES_MAX: usize = 1024;
@@ -87,6 +88,14 @@ impl TargetFiles {
             Some(time) => Self::Versions(bucket, time),
             None => Self::Bucket(bucket),
         })
+    }
+
+    /// Refuses a folder on a pool with an unmounted disk. That disk would hide the new files later, but not the deletions.
+    pub(super) async fn check_mounted(&self) -> Result<(), RecoveryError> {
+        let Self::Folder(root, threads) = self else { return Ok(()) };
+        let path = root.clone();
+        let problem = threads.run(move || unmounted_branch(&path)).await?;
+        problem.map_or(Ok(()), |problem| refuse(format!("{}: {problem}", root.display())))
     }
 
     /// Writes a file completely or not at all. It is durable when this returns.

@@ -341,6 +341,42 @@ async fn the_first_scheduled_backup_of_a_week_finds_damage_and_the_next_one_repa
     assert_eq!(problem_after_backup().await, None);
 }
 
+#[tokio::test]
+#[cfg(target_os = "linux")]
+async fn a_backup_in_memory_has_a_hazard() {
+    let fixture = with_keys(Fixture::new(1, 1));
+    let folder = tempfile::tempdir_in(crate::sys::scratch::PARENT).unwrap();
+    let target =
+        BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() };
+    let backups = fixture.store.backups();
+    backups
+        .run(&backups.request(&target, BackupOptions::default()).await.unwrap(), &Unthrottled)
+        .await
+        .unwrap();
+    assert_eq!(backups.plans().await.unwrap()[0].hazard, Some(crate::sys::disk::StorageHazard::InMemory));
+}
+
+#[tokio::test]
+async fn a_request_that_finds_no_disk_fails_the_schedule_and_a_wrong_one_does_not() {
+    let (fixture, folder) = (with_keys(Fixture::new(1, 1)), tempfile::tempdir().unwrap());
+    let location = folder.path().join("backups").to_str().unwrap().to_owned();
+    let target = BackupTarget {
+        location,
+        passphrase: Some("a long phrase".to_owned().into()),
+        ..BackupTarget::default()
+    };
+    let options = BackupOptions { every: Some(Duration::from_secs(86_400)), ..BackupOptions::default() };
+    let backups = fixture.store.backups();
+    backups.run(&backups.request(&target, options).await.unwrap(), &Unthrottled).await.unwrap();
+    let problem = async || backups.plans().await.unwrap()[0].problem(fixture.store.now());
+
+    backups.request(&BackupTarget { passphrase: None, ..target.clone() }, options).await.unwrap_err();
+    assert_eq!(problem().await, None);
+    std::fs::remove_dir_all(&target.location).unwrap();
+    backups.request(&target, options).await.unwrap_err();
+    assert!(problem().await.unwrap().contains("has failed"));
+}
+
 #[test]
 fn a_schedule_is_late_after_two_intervals() {
     let (hour, time) = (Duration::from_secs(3600), Timestamp::from_secs(1000));

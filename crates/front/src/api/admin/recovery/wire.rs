@@ -13,6 +13,7 @@ use crate::store::records::RestoreCounts;
 use crate::store::records::RestoreSource;
 use crate::store::records::RestoreTask;
 use crate::store::records::SiteRole;
+use crate::sys::disk::StorageHazard;
 
 /// The part of the status that is about these subjects.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -257,6 +258,9 @@ pub struct BackupPlanDocument {
     /// Time of the last backup that the schedule has read completely.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verified: Option<String>,
+    /// The reason why the last backup would be lost together with the deployment.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hazard: Option<StorageHazard>,
     /// Reason why the last attempt has failed.
     pub error: Option<String>,
 }
@@ -374,6 +378,7 @@ impl From<BackupPlan> for BackupPlanDocument {
             locked_until: plan.locks.map(|locks| date::iso(locks.until)),
             include_archived: plan.includes_archived,
             verified: plan.verified.map(date::iso),
+            hazard: plan.hazard,
             last: plan.last.map(Into::into),
             target: plan.name,
         }

@@ -46,6 +46,7 @@ function Plan({ plan, run }) {
     <div class="grow">
       <b>${target}</b> ${plan.requested && html`<${State} state="running" isGood />`}
       ${plan.error && html`<p class="problem">${plan.error}</p>`}
+      ${plan.hazard && html`<p class="problem">${words(`missingHint_backup_${plan.hazard}`)}</p>`}
       <${Facts} lines=${[
         [words('newestBackup'), last ? dateTime(last.time) : words('protectionNone')],
         [words('objects'), last && count(last.objects)],

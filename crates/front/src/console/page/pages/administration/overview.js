@@ -18,10 +18,11 @@ const JOB_PAGES = { backup: 'backups', mail: 'mail', site: 'site' };
 
 /** Things that do not go on by themselves: page, name and error. @param {any} status @param {any[]} targets @returns {string[][]} */
 function problems(status, targets) {
-  /** @type {{ jobs: any[], event_targets: any[] }} */
-  const { jobs, event_targets: events } = status;
+  /** @type {{ jobs: any[], event_targets: any[], recovery?: { backups: any[] } }} */
+  const { jobs, event_targets: events, recovery } = status;
   return [
     ...jobs.filter(job => job.last_error).map(job => [JOB_PAGES[job.name] ?? 'jobs', job.name, job.last_error]),
+    ...(recovery?.backups ?? []).filter(plan => plan.error).map(plan => ['backups', plan.target, plan.error]),
     ...events.filter(target => target.last_error).map(target => ['events', target.id, target.last_error]),
     ...targets
       .filter(target => target.refused > 0 || target.last_error)
@@ -69,7 +70,9 @@ function gaps({ protection, recovery, volumes }) {
   const plans = recovery?.backups ?? [];
   // Backups are the task of the primary.
   const needsBackup = recovery && (recovery.site?.role ?? 'primary') === 'primary';
-  const backup = plans.some(plan => plan.last) ? !plans.some(plan => plan.every) && 'schedule' : 'backup';
+  const [safe, unsafe] = [plans.filter(plan => !plan.hazard), plans.find(plan => plan.hazard)];
+  const hazard = unsafe && `backup_${unsafe.hazard}`;
+  const backup = safe.some(plan => plan.last) ? !safe.some(plan => plan.every) && (hazard ?? 'schedule') : hazard ?? 'backup';
   const disks = volumes.length === 1 ? 'disks' : protection?.tolerance === 0 && 'copies';
   return [[protection?.hazard, 'volumes'], [protection && disks, 'volumes'], [needsBackup && backup, 'backups'], [!settings.mail && 'mail', 'mail']].filter(([name]) => name);
 }

@@ -1,0 +1,77 @@
+//! Finds the branches of a mergerfs pool whose disks are not mounted.
+//!
+//! mergerfs then lacks some files, and creates new ones in the bare mount point, where the disk hides them later.
+
+use std::io;
+use std::path::Path;
+use std::path::PathBuf;
+
+use super::file_system::mount_point_of;
+use super::resolve_links;
+use crate::sys::machine::file_system_of;
+use crate::sys::machine::is_on_fuse;
+
+/// The file at the top of a pool whose extended attributes are its settings.
+const CONTROL_FILE: &str = ".mergerfs";
+
+/// The kernel's list of mounts. The second field of a line is the mount point.
+const MOUNTS: &str = "/proc/self/mounts";
+
+/// The file by which mergerfs itself recognizes a branch that needs no mount.
+const BRANCH_FILE: &str = ".mergerfs.branch";
+
+/// Describes the first unmounted branch of the pool that contains a path. A container sees no branches.
+pub fn unmounted_branch(path: &Path) -> Option<String> {
+    let path = resolve_links(path).unwrap_or_else(|| path.to_owned());
+    let (pool, branches) = pool_around(&path)?;
+    // Disks are mounted side by side, so a bare mount point is on the file system that has those of the others.
+    let below = |branch: &PathBuf| file_system_of(mount_point_of(branch)?.parent()?).ok();
+    let bare = Vec::from_iter(branches.iter().filter_map(below));
+    let has_whole_disks = branches.iter().any(|branch| is_mount_point(branch));
+    let is_bare = |branch: &Path| match file_system_of(branch) {
+        Ok(system) => {
+            bare.contains(&system) || has_whole_disks && !is_mount_point(branch) && is_empty(branch)
+        }
+        // mergerfs runs as root, and can use a branch that this user cannot reach.
+        Err(error) => error.kind() == io::ErrorKind::NotFound && !bare.is_empty(),
+    };
+    // A branch that already has a part of the directory was in use before.
+    let inside = path.strip_prefix(pool).ok().filter(|inside| !inside.as_os_str().is_empty());
+    let is_meant = |branch: &Path| {
+        inside.into_iter().chain([Path::new(BRANCH_FILE)]).any(|name| branch.join(name).exists())
+    };
+    let branch = branches.iter().find(|branch| is_bare(branch) && !is_meant(branch))?;
+    Some(format!(
+        "no disk is mounted at {}, a branch of its pool; mount it, or create {BRANCH_FILE} there if it needs none",
+        branch.display()
+    ))
+}
+
+fn is_mount_point(path: &Path) -> bool {
+    mount_point_of(path).is_some_and(|top| path.canonicalize().is_ok_and(|path| path == top))
+}
+
+fn is_empty(directory: &Path) -> bool {
+    std::fs::read_dir(directory).is_ok_and(|mut entries| entries.next().is_none())
+}
+
+/// Returns the top of the pool that contains a path, and its branches. After a bind mount, the top is no ancestor of the path.
+pub(super) fn pool_around(path: &Path) -> Option<(PathBuf, Vec<PathBuf>)> {
+    let existing = path.ancestors().find(|path| path.exists()).filter(|path| is_on_fuse(path))?;
+    let (device, mounts) =
+        (file_system_of(existing).ok(), std::fs::read_to_string(MOUNTS).unwrap_or_default());
+    let pools = mounts.lines().filter(|line| line.contains(" fuse.mergerfs "));
+    let pools = pools.filter_map(|line| Some(PathBuf::from(line.split(' ').nth(1)?.replace("\\040", " "))));
+    let mut tops =
+        mount_point_of(existing).into_iter().chain(pools).filter(|top| file_system_of(top).ok() == device);
+    tops.find_map(|top| branches_of(&top).map(|branches| (top, branches)))
+}
+
+/// Reads a list such as `/a=RW:/b=RO`.
+fn branches_of(pool: &Path) -> Option<Vec<PathBuf>> {
+    let mut list = vec![0; 64 << 10];
+    let length =
+        rustix::fs::getxattr(pool.join(CONTROL_FILE), "user.mergerfs.branches", &mut list[..]).ok()?;
+    let branches = std::str::from_utf8(&list[..length]).ok()?.split(':');
+    Some(branches.map(|branch| branch.rsplit_once('=').map_or(branch, |(path, _mode)| path).into()).collect())
+}
