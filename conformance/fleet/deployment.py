@@ -150,6 +150,11 @@ class Deployment:
         timelines = {member.get("timeline") for member in cluster["members"]}
         return {member["name"]: member["role"] for member in cluster["members"] if member["state"] == "running" and len(timelines) == 1}
 
+    @staticmethod
+    def status(machine: Machine) -> str:
+        """Returns the output of `holdall status`."""
+        return machine.run("set -a; . /etc/holdall/secrets.env; holdall status 2>&1 || true")
+
     def leader(self, roles: dict[str, str]) -> Machine:
         """Returns the machine whose database takes writes."""
         return next(machine for machine in self.machines if roles.get(machine.name) == "leader")

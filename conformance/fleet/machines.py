@@ -11,12 +11,16 @@ The drill needs root. The first run installs Debian into the cache, which takes 
 
 import argparse
 import base64
+import collections
 import contextlib
 import dataclasses
 import hashlib
 import os
 import pathlib
 import random
+import secrets
+import socket
+import struct
 import tempfile
 import time
 from collections.abc import Callable
@@ -32,6 +36,7 @@ from outage import Probes
 from outcome import Outcome
 from outcome import conclude
 from process import exit_with
+from process import until
 from scenario import expect
 from scenario import reported
 
@@ -41,6 +46,8 @@ SHAPE = Shape(writers=4, keys=8, large=300_000, pause=0.25, timeout=10)
 PATIENCE = 180
 # Seconds of load on the two remaining machines, after writes have come back.
 DEGRADED = 2
+ETH_P_ALL, SO_RCVBUFFORCE = 3, 33
+OSD_PORTS = range(6800, 7301)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -52,10 +59,12 @@ class Failure:
     end: Callable[[Deployment, Machine], None] = lambda deployment, _: deployment.network.mend()
     short: bool = False
     leader_only: bool = False
+    # The machine does nothing at all, so the status of the others must name it.
+    is_total: bool = False
 
 
 FAILURES = [
-    Failure("killed", lambda _, machine: machine.kill(), lambda _, machine: machine.boot(), short=True),
+    Failure("killed", lambda _, machine: machine.kill(), lambda _, machine: machine.boot(), short=True, is_total=True),
     Failure("frozen", lambda _, machine: machine.freeze(True), lambda _, machine: machine.freeze(False)),
     Failure("cut", lambda deployment, machine: deployment.network.drop(machine.name, sent=True, received=True)),
     Failure("deaf", lambda deployment, machine: deployment.network.drop(machine.name, sent=False, received=True), short=True),
@@ -113,6 +122,8 @@ class Rounds:
                     try:
                         outcome.figure(f"writes again after {probes.until_writes_succeed(time.monotonic(), PATIENCE):.1f} s")
                         self.load.running(DEGRADED)
+                        if failure.is_total:
+                            self.until_named(machine)
                     finally:
                         returned = time.monotonic()
                         failure.end(deployment, machine)
@@ -127,6 +138,15 @@ class Rounds:
             return role
         return None
 
+    def until_named(self, lost: Machine) -> None:
+        """Waits until the status of another machine is degraded, and names a lost one."""
+        other = next(machine for machine in self.deployment.machines if machine is not lost)
+
+        def is_named() -> bool:
+            status = self.deployment.status(other)
+            return status.startswith("DEGRADED") and lost.address in status.partition("\n\n")[0]
+        until(f"a status that names {lost.name}", is_named, PATIENCE, pause=1)
+
     def delete_probes(self) -> None:
         """Deletes the objects of the probes, so that the next rounds need not read them again."""
         client = self.deployment.connect()
@@ -138,6 +158,28 @@ class Rounds:
             expect(status == 200 and b"<Error>" not in body, f"DeleteObjects: {status} {body[:300]!r}")
         for key in keys:
             del self.load.ledger.history[key]
+
+
+def check_encryption(deployment: Deployment, outcome: Outcome) -> None:
+    """Captures the packets between the machines during uploads. Only a datagram that is sent in plain text may be readable."""
+    word, control = secrets.token_hex(8).encode(), secrets.token_hex(8)
+    addresses = [machine.address for machine in deployment.machines]
+    received: collections.Counter[int] = collections.Counter()
+    with socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(ETH_P_ALL)) as capture:
+        capture.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 64 << 20)
+        capture.settimeout(PATIENCE)
+        path = f"/{BUCKET}/{word.decode()}"
+        for method, body in (("PUT", word), ("PUT", word * 20_000), ("DELETE", b"")):
+            expect(deployment.connect().request(method, path, None, body)[0] in (200, 204), f"{method} failed")
+        deployment.machines[0].run(f"echo {control} >/dev/udp/{addresses[1]}/9")
+        while control.encode() not in (packet := capture.recv(1 << 17)):
+            if len(packet) > 24 and {socket.inet_ntoa(packet[12:16]), socket.inet_ntoa(packet[16:20])} <= set(addresses):
+                ports = struct.unpack("!HH", packet[20:24])
+                received.update(dict.fromkeys(ports, len(packet)))
+                expect(word not in packet and b"HTTP/1." not in packet, f"a packet between the ports {ports} is readable")
+    to_ceph = sum(size for port, size in received.items() if port in OSD_PORTS)
+    expect(received[5432] > 0 and to_ceph > len(word) * 20_000, f"the capture has missed the uploads: {received}")
+    outcome.figure(f"{to_ceph} bytes of Ceph, {received[5432]} of PostgreSQL, {received[2380]} of etcd")
 
 
 def options() -> argparse.Namespace:
@@ -164,6 +206,10 @@ def main() -> int:
             deployment = ends.enter_context(Deployment(logs))
             rounds = Rounds(deployment, chosen.seed)
         if outcomes[0].passed:
+            if not chosen.only:
+                outcomes.append(Outcome("encrypted", "the traffic between the machines", chosen.seed))
+                with reported(outcomes[-1]) as outcome:
+                    check_encryption(deployment, outcome)
             # First, while Ceph has few parts to copy.
             if REPLACED.name in names:
                 rounds.round(REPLACED, lambda _: deployment.machines[-1])

@@ -138,11 +138,6 @@ class SmallDeployment(Deployment):
         """Calls the admin API of Garage."""
         return dict(json.loads(machine.run(f"garage json-api {call} '{json.dumps(given)}'")))
 
-    @staticmethod
-    def status(machine: Machine) -> str:
-        """Returns the output of `holdall status`."""
-        return machine.run("set -a; . /etc/holdall/secrets.env; holdall status 2>&1 || true")
-
     def lacking_of_recipe(self, leader: Machine) -> str:
         """Returns what Garage or the status still lacks."""
         for machine in self.machines:

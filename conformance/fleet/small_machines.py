@@ -28,6 +28,7 @@ from loopback import LOCAL
 from loopback import NETWORK
 from loopback import LoopbackMachine
 from machines import PATIENCE
+from machines import SO_RCVBUFFORCE
 from machines import Rounds
 from outage import Probes
 from outcome import Outcome
@@ -49,7 +50,7 @@ MEMORY_MAX = 1 << 30
 TRANSFERS, TRANSFER_BYTES = 12, 24 << 20
 # HTTPS, the peers of etcd, Garage and PostgreSQL.
 BUSY_PORTS = {443, 2380, 3901, 5432}
-ETH_P_IP, SO_RCVBUFFORCE = 0x0800, 33
+ETH_P_IP = 0x0800
 NAMES = ["repeated", "encrypted", "replaced", "killed", "cut", "garage", "blackout", "memory"]
 
 
