@@ -153,6 +153,35 @@ def partial_pool_as_target(_: None) -> None:
             server.kill()
 
 
+@check("a disk that a pattern has left out of a pool is missed by the next backup and the next start")
+def forgotten_branch(_: None) -> None:
+    if not shutil.which("mergerfs"):
+        raise checks.Skipped("needs mergerfs")
+    with disks("a", "b") as folder, disk(folder, "a"):
+        def pooled() -> contextlib.AbstractContextManager[None]:
+            return mounted_at(folder / "pool", "mergerfs", "-o", "category.create=ff,minfreespace=1M", f"{folder}/?/files")
+
+        on_pool, beside = (holdall.Server(holdall.binary(), [str(folder / name)], str(folder / "log")) for name in ("pool/data", "data"))
+        try:
+            beside.start()
+            with disk(folder, "b"):
+                for name in "ab":
+                    (folder / name / "files").mkdir()
+                with pooled():
+                    on_pool.start()
+                    on_pool.kill()
+                    true("is complete" in command(beside, "backup", "create", folder / "pool/backups"), "the first backup")
+            with pooled():
+                for answer in (refusal(on_pool), command(beside, "backup", "create", folder / "pool/backups")):
+                    true(f"no disk is mounted at {folder / 'b'}" in answer, answer)
+                (folder / "b").rmdir()
+                on_pool.start()
+                true("is complete" in command(beside, "backup", "create", folder / "pool/backups"), "the backup without that disk")
+        finally:
+            on_pool.kill()
+            beside.kill()
+
+
 @check("a replaced first disk starts no empty deployment, whether or not other disks were added")
 def replaced_disk(_: None) -> None:
     with disks("first", "added", "new") as folder:

@@ -17,6 +17,7 @@ use holdall_core::sys::disk::MINIO;
 use holdall_core::sys::disk::RealDisk;
 use holdall_core::sys::disk::danger_inside;
 use holdall_core::sys::disk::is_on_root;
+use holdall_core::sys::disk::lost_mount;
 use holdall_core::sys::disk::minio_data_around;
 use holdall_core::sys::disk::resolve_links;
 use holdall_engines::volume::Roster;
@@ -36,6 +37,15 @@ pub(super) fn plan_start(
     remembered: &[RememberedVolume],
 ) -> Result<(Vec<ObservedDirectory>, Plan), Error> {
     let observed = observe_all(disk, given)?;
+    // Other directories count as absent, and get no writes.
+    let is_used = |known: &&RememberedVolume| {
+        observed.iter().any(|directory| directory.path == known.path && directory.state.is_volume())
+    };
+    if let Some((known, problem)) =
+        remembered.iter().filter(is_used).find_map(|it| Some((it, lost_mount(&it.mounts)?)))
+    {
+        return Err(Error::Other(format!("{}: {problem}. Nothing was written", known.path.display())));
+    }
     if !observed.iter().any(|directory| directory.state.is_volume()) {
         observed.iter().try_for_each(|directory| check_unused(disk, directory, remembered))?;
     }

@@ -20,18 +20,16 @@ const MOUNTS: &str = "/proc/self/mounts";
 /// The file by which mergerfs itself recognizes a branch that needs no mount.
 const BRANCH_FILE: &str = ".mergerfs.branch";
 
-/// Describes the first unmounted branch of the pool that contains a path. A container sees no branches.
+/// Describes the first branch that looks unmounted, of the pool that contains a path. Unlike [`lost_mount`], this needs no history.
+/// A container sees no branches.
 pub fn unmounted_branch(path: &Path) -> Option<String> {
     let path = resolve_links(path).unwrap_or_else(|| path.to_owned());
     let (pool, branches) = pool_around(&path)?;
     // Disks are mounted side by side, so a bare mount point is on the file system that has those of the others.
     let below = |branch: &PathBuf| file_system_of(mount_point_of(branch)?.parent()?).ok();
     let bare = Vec::from_iter(branches.iter().filter_map(below));
-    let has_whole_disks = branches.iter().any(|branch| is_mount_point(branch));
     let is_bare = |branch: &Path| match file_system_of(branch) {
-        Ok(system) => {
-            bare.contains(&system) || has_whole_disks && !is_mount_point(branch) && is_empty(branch)
-        }
+        Ok(system) => bare.contains(&system),
         // mergerfs runs as root, and can use a branch that this user cannot reach.
         Err(error) => error.kind() == io::ErrorKind::NotFound && !bare.is_empty(),
     };
@@ -47,12 +45,24 @@ pub fn unmounted_branch(path: &Path) -> Option<String> {
     ))
 }
 
-fn is_mount_point(path: &Path) -> bool {
-    mount_point_of(path).is_some_and(|top| path.canonicalize().is_ok_and(|path| path == top))
+/// Returns the mount points of the disks of the pool that contains a path.
+pub fn pool_mounts(path: &Path) -> Vec<String> {
+    let branches = resolve_links(path).and_then(|path| pool_around(&path)).map(|(_, branches)| branches);
+    branches
+        .iter()
+        .flatten()
+        .filter_map(|branch| mount_point_of(branch)?.into_os_string().into_string().ok())
+        .collect()
 }
 
-fn is_empty(directory: &Path) -> bool {
-    std::fs::read_dir(directory).is_ok_and(|mut entries| entries.next().is_none())
+/// Describes the first of these earlier mount points of a pool that is only a directory now.
+pub fn lost_mount(mounts: &[String]) -> Option<String> {
+    let lost = mounts
+        .iter()
+        .find(|mount| mount_point_of(Path::new(mount)).is_some_and(|top| top != Path::new(mount)))?;
+    Some(format!(
+        "no disk is mounted at {lost}, where its pool had one; mount it, or delete that directory if the disk has left the pool"
+    ))
 }
 
 /// Returns the top of the pool that contains a path, and its branches. After a bind mount, the top is no ancestor of the path.

@@ -35,19 +35,22 @@ use crate::sys::timer;
 const CHECK_TIME_MAX: Duration = Duration::from_secs(5);
 
 impl Backups<'_> {
-    /// Opens or creates the repository that an operator has named, and makes this deployment its writer. `is_known` says that
-    /// the server has a plan for the target.
+    /// Opens or creates the repository that an operator has named, and makes this deployment its writer. `known` is the plan
+    /// that the server has for the target.
     pub(super) async fn claim_target(
         self,
         target: &BackupTarget,
-        is_known: bool,
+        known: Option<&BackupPlan>,
         takes_over: bool,
     ) -> Result<Repository, RecoveryError> {
         self.check_outside(target).await?;
         self.check_writable(target).await?;
+        if let Some(plan) = known {
+            self.check_mounts(target, plan).await?;
+        }
         let machine = self.store.machine();
         let repository = match Repository::open(target, &machine).await {
-            Err(RecoveryError::Unknown(missing)) if is_known && !takes_over => {
+            Err(RecoveryError::Unknown(missing)) if known.is_some() && !takes_over => {
                 return refuse(format!(
                     "{missing} This deployment has used the target before, and all its servers must see the same one. If it is a new \
                      disk, add --take-over"
@@ -203,11 +206,33 @@ impl Backups<'_> {
         place.map_or(Ok(()), |place| refuse(format!("{name} is inside {place}, and would be lost with it")))
     }
 
-    /// Returns the hazard of a folder. It is only reported, because such a backup still helps after a mistake.
-    pub(super) async fn hazard_of(self, files: &TargetFiles) -> Result<Option<StorageHazard>, Error> {
-        let TargetFiles::Folder(root, threads) = files else { return Ok(None) };
+    /// Returns the hazard of a folder, and the mount points of its pool. A backup with a hazard still helps after a mistake.
+    pub(super) async fn examine_folder(
+        self,
+        files: &TargetFiles,
+    ) -> Result<(Option<StorageHazard>, Vec<String>), Error> {
+        let TargetFiles::Folder(root, threads) = files else { return Ok(Default::default()) };
         let (root, volumes) = (root.clone(), self.store.volumes().media());
-        threads.run(move || StorageHazard::of(&Medium::all_of(&root), &volumes)).await
+        threads
+            .run(move || (StorageHazard::of(&Medium::all_of(&root), &volumes), disk::pool_mounts(&root)))
+            .await
+    }
+
+    /// Refuses a folder whose pool lacks a disk that it had at the last backup.
+    pub(super) async fn check_mounts(
+        self,
+        target: &BackupTarget,
+        plan: &BackupPlan,
+    ) -> Result<(), RecoveryError> {
+        if plan.mounts.is_empty() {
+            return Ok(());
+        }
+        let TargetFiles::Folder(_, threads) = TargetFiles::new(target, self.store.machine().clock)? else {
+            return Ok(());
+        };
+        let mounts = plan.mounts.clone();
+        let problem = threads.run(move || disk::lost_mount(&mounts)).await?;
+        problem.map_or(Ok(()), |problem| refuse(format!("{}: {problem}", plan.name)))
     }
 
     /// Refuses a folder in which the server can create no file.
