@@ -172,11 +172,17 @@ def forgotten_branch(_: None) -> None:
                     on_pool.kill()
                     true("is complete" in command(beside, "backup", "create", folder / "pool/backups"), "the first backup")
             with pooled():
-                for answer in (refusal(on_pool), command(beside, "backup", "create", folder / "pool/backups")):
-                    true(f"no disk is mounted at {folder / 'b'}" in answer, answer)
+                backup, lost = ("backup", "create", folder / "pool/backups"), f"lacks the disk that it had at {folder / 'b'}"
+                # The disk is also missed if it is mounted after the pool.
+                for state in (contextlib.nullcontext(), disk(folder, "b")):
+                    with state:
+                        for answer in (refusal(on_pool), command(beside, *backup)):
+                            true(lost in answer, answer)
                 (folder / "b").rmdir()
                 on_pool.start()
-                true("is complete" in command(beside, "backup", "create", folder / "pool/backups"), "the backup without that disk")
+                true(lost in command(beside, *backup), "the backup without the mount point")
+                for words in ((*backup, "--take-over"), backup):
+                    true("is complete" in command(beside, *words), str(words))
         finally:
             on_pool.kill()
             beside.kill()

@@ -41,16 +41,23 @@ pub(super) fn plan_start(
     let is_used = |known: &&RememberedVolume| {
         observed.iter().any(|directory| directory.path == known.path && directory.state.is_volume())
     };
-    if let Some((known, problem)) =
-        remembered.iter().filter(is_used).find_map(|it| Some((it, lost_mount(&it.mounts)?)))
-    {
-        return Err(Error::Other(format!("{}: {problem}. Nothing was written", known.path.display())));
-    }
+    remembered.iter().filter(is_used).try_for_each(check_pool)?;
     if !observed.iter().any(|directory| directory.state.is_volume()) {
         observed.iter().try_for_each(|directory| check_unused(disk, directory, remembered))?;
     }
     let plan = plan::plan(&observed, remembered)?;
     Ok((observed, plan))
+}
+
+/// Refuses a volume whose pool lacks a disk that it had at the last start.
+fn check_pool(RememberedVolume { path, mounts, .. }: &RememberedVolume) -> Result<(), Error> {
+    let problem = lost_mount(path, mounts.iter().filter(|mount| Path::new(mount).exists()));
+    problem.map_or(Ok(()), |problem| {
+        Err(Error::Other(format!(
+            "{}: {problem}. If it has left the pool for good, delete its mount point. Nothing was written",
+            path.display()
+        )))
+    })
 }
 
 /// Refuses a new deployment in a directory that only seems unused, because a disk is unmounted or was replaced.

@@ -55,14 +55,10 @@ pub fn pool_mounts(path: &Path) -> Vec<String> {
         .collect()
 }
 
-/// Describes the first of these earlier mount points of a pool that is only a directory now.
-pub fn lost_mount(mounts: &[String]) -> Option<String> {
-    let lost = mounts
-        .iter()
-        .find(|mount| mount_point_of(Path::new(mount)).is_some_and(|top| top != Path::new(mount)))?;
-    Some(format!(
-        "no disk is mounted at {lost}, where its pool had one; mount it, or delete that directory if the disk has left the pool"
-    ))
+/// Describes the first of some earlier mount points that the pool of a path lacks now, even if its disk is mounted.
+pub fn lost_mount<'a>(path: &Path, earlier: impl IntoIterator<Item = &'a String>) -> Option<String> {
+    let lost = earlier.into_iter().find(|mount| !pool_mounts(path).contains(mount))?;
+    Some(format!("its pool lacks the disk that it had at {lost}; mount that disk, and then the pool"))
 }
 
 /// Returns the top of the pool that contains a path, and its branches. After a bind mount, the top is no ancestor of the path.

@@ -45,7 +45,7 @@ impl Backups<'_> {
     ) -> Result<Repository, RecoveryError> {
         self.check_outside(target).await?;
         self.check_writable(target).await?;
-        if let Some(plan) = known {
+        if let Some(plan) = known.filter(|_| !takes_over) {
             self.check_mounts(target, plan).await?;
         }
         let machine = self.store.machine();
@@ -227,12 +227,14 @@ impl Backups<'_> {
         if plan.mounts.is_empty() {
             return Ok(());
         }
-        let TargetFiles::Folder(_, threads) = TargetFiles::new(target, self.store.machine().clock)? else {
+        let TargetFiles::Folder(root, threads) = TargetFiles::new(target, self.store.machine().clock)? else {
             return Ok(());
         };
         let mounts = plan.mounts.clone();
-        let problem = threads.run(move || disk::lost_mount(&mounts)).await?;
-        problem.map_or(Ok(()), |problem| refuse(format!("{}: {problem}", plan.name)))
+        let problem = threads.run(move || disk::lost_mount(&root, &mounts)).await?;
+        problem.map_or(Ok(()), |problem| {
+            refuse(format!("{}: {problem}. If it has left the pool for good, add --take-over", plan.name))
+        })
     }
 
     /// Refuses a folder in which the server can create no file.

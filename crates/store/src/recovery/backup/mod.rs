@@ -112,6 +112,7 @@ impl Backups<'_> {
                 requested: Some(now),
                 repository: repository.salt.clone(),
                 locks: old.locks.filter(|_| old.repository == repository.salt),
+                mounts: if options.takes_over { Vec::new() } else { old.mounts.clone() },
                 failure: None,
                 ..old
             })
