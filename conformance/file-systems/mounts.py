@@ -157,7 +157,7 @@ def partial_pool_as_target(_: None) -> None:
 def forgotten_branch(_: None) -> None:
     if not shutil.which("mergerfs"):
         raise checks.Skipped("needs mergerfs")
-    with disks("a", "b") as folder, disk(folder, "a"):
+    with disks("a", "b", "spare") as folder, disk(folder, "a"):
         def pooled() -> contextlib.AbstractContextManager[None]:
             return mounted_at(folder / "pool", "mergerfs", "-o", "category.create=ff,minfreespace=1M", f"{folder}/?/files")
 
@@ -181,6 +181,13 @@ def forgotten_branch(_: None) -> None:
                 (folder / "b").rmdir()
                 on_pool.start()
                 true(lost in command(beside, *backup), "the backup without the mount point")
+                on_pool.kill()
+            command(beside, "backup", "remove", folder / "pool/backups", "--yes")
+            with disk(folder, "spare", "b"):
+                (folder / "b/files").mkdir()
+                with pooled():
+                    true(lost in command(beside, *backup), "a new plan, with another disk at that mount point")
+            with pooled():
                 for words in ((*backup, "--take-over"), backup):
                     true("is complete" in command(beside, *words), str(words))
         finally:

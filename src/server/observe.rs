@@ -17,8 +17,8 @@ use holdall_core::sys::disk::MINIO;
 use holdall_core::sys::disk::RealDisk;
 use holdall_core::sys::disk::danger_inside;
 use holdall_core::sys::disk::is_on_root;
-use holdall_core::sys::disk::lost_mount;
 use holdall_core::sys::disk::minio_data_around;
+use holdall_core::sys::disk::pool_mounts;
 use holdall_core::sys::disk::resolve_links;
 use holdall_engines::volume::Roster;
 use holdall_engines::volume::Volume;
@@ -51,10 +51,14 @@ pub(super) fn plan_start(
 
 /// Refuses a volume whose pool lacks a disk that it had at the last start.
 fn check_pool(RememberedVolume { path, mounts, .. }: &RememberedVolume) -> Result<(), Error> {
-    let problem = lost_mount(path, mounts.iter().filter(|mount| Path::new(mount).exists()));
-    problem.map_or(Ok(()), |problem| {
+    let present = pool_mounts(path);
+    // Without any, the volume has left the pool.
+    let is_lost =
+        |mount: &&String| !present.is_empty() && !present.contains(mount) && Path::new(mount).exists();
+    mounts.iter().find(is_lost).map_or(Ok(()), |lost| {
         Err(Error::Other(format!(
-            "{}: {problem}. If it has left the pool for good, delete its mount point. Nothing was written",
+            "{}: its pool lacks the disk that it had at {lost}; mount that disk, and then the pool. If it has left the pool for \
+             good, delete its mount point. Nothing was written",
             path.display()
         )))
     })

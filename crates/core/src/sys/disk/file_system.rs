@@ -16,7 +16,7 @@ use crate::sys::os;
 const IN_MEMORY: [u64; 2] = [0x0102_1994, 0x8584_58f6];
 
 /// Type of XFS (`statfs(2)`).
-const XFS: u64 = 0x5846_5342;
+pub(super) const XFS: u64 = 0x5846_5342;
 
 /// A mounted file system.
 #[derive(Debug, Clone, PartialEq, Eq)]

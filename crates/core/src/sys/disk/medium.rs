@@ -7,6 +7,7 @@ use std::time::UNIX_EPOCH;
 use serde::Deserialize;
 use serde::Serialize;
 
+use super::file_system::XFS;
 use super::file_system::disk_of;
 use super::file_system::mount_point_of;
 use super::is_in_memory;
@@ -67,7 +68,7 @@ impl StorageHazard {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum FileSystemId {
-    /// The id of `statvfs(3)`, which on XFS is only the device number, and the creation time of its top directory in seconds.
+    /// The id of `statvfs(3)`, or 0 on XFS, where it changes with the device number; and the creation time of its top directory in seconds.
     Known(u64, u64),
     /// FUSE passes on neither.
     Unknown,
@@ -80,7 +81,8 @@ impl FileSystemId {
         let created = top.metadata().and_then(|top| top.created()).ok();
         let seconds =
             created.and_then(|time| time.duration_since(UNIX_EPOCH).ok()).map_or(0, |time| time.as_secs());
-        Some(match rustix::fs::statvfs(top).map_or(0, |system| system.f_fsid) {
+        let is_xfs = rustix::fs::statfs(top).is_ok_and(|system| system.f_type as u64 == XFS);
+        Some(match rustix::fs::statvfs(top).ok().filter(|_| !is_xfs).map_or(0, |system| system.f_fsid) {
             id if (id, seconds) == (0, 0) || is_on_fuse(top) => Self::Unknown,
             id => Self::Known(id, seconds),
         })

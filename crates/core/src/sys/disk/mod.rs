@@ -37,7 +37,6 @@ pub use minio_data::MINIO;
 pub use minio_data::danger_inside;
 pub use minio_data::minio_data_around;
 pub use minio_data::resolve_links;
-pub use pool::lost_mount;
 pub use pool::pool_mounts;
 pub use pool::unmounted_branch;
 pub use private::create_private_file;

@@ -20,7 +20,7 @@ const MOUNTS: &str = "/proc/self/mounts";
 /// The file by which mergerfs itself recognizes a branch that needs no mount.
 const BRANCH_FILE: &str = ".mergerfs.branch";
 
-/// Describes the first branch that looks unmounted, of the pool that contains a path. Unlike [`lost_mount`], this needs no history.
+/// Describes the first branch that looks unmounted, of the pool that contains a path. This needs no history.
 /// A container sees no branches.
 pub fn unmounted_branch(path: &Path) -> Option<String> {
     let path = resolve_links(path).unwrap_or_else(|| path.to_owned());
@@ -53,12 +53,6 @@ pub fn pool_mounts(path: &Path) -> Vec<String> {
         .flatten()
         .filter_map(|branch| mount_point_of(branch)?.into_os_string().into_string().ok())
         .collect()
-}
-
-/// Describes the first of some earlier mount points that the pool of a path lacks now, even if its disk is mounted.
-pub fn lost_mount<'a>(path: &Path, earlier: impl IntoIterator<Item = &'a String>) -> Option<String> {
-    let lost = earlier.into_iter().find(|mount| !pool_mounts(path).contains(mount))?;
-    Some(format!("its pool lacks the disk that it had at {lost}; mount that disk, and then the pool"))
 }
 
 /// Returns the top of the pool that contains a path, and its branches. After a bind mount, the top is no ancestor of the path.

@@ -49,8 +49,6 @@ pub struct BackupPlan {
     pub verified: Option<Timestamp>,
     /// The reason why the folder of the last backup would be lost together with the deployment.
     pub hazard: Option<StorageHazard>,
-    /// The mount points of the pool that had that folder, if any.
-    pub mounts: Vec<String>,
 }
 
 /// The times of the backups in one repository. The archive keeps the content that they reference.
@@ -79,9 +77,9 @@ impl Record for BackupPlan {
 
     fn added_since(format: u8) -> usize {
         match format {
-            ..2 => 12,
-            2 => 4,
-            3 => 2,
+            ..2 => 11,
+            2 => 3,
+            3 => 1,
             _ => 0,
         }
     }

@@ -35,22 +35,19 @@ use crate::sys::timer;
 const CHECK_TIME_MAX: Duration = Duration::from_secs(5);
 
 impl Backups<'_> {
-    /// Opens or creates the repository that an operator has named, and makes this deployment its writer. `known` is the plan
-    /// that the server has for the target.
+    /// Opens or creates the repository that an operator has named, and makes this deployment its writer. `is_known` says that
+    /// the server has a plan for the target.
     pub(super) async fn claim_target(
         self,
         target: &BackupTarget,
-        known: Option<&BackupPlan>,
+        is_known: bool,
         takes_over: bool,
     ) -> Result<Repository, RecoveryError> {
         self.check_outside(target).await?;
         self.check_writable(target).await?;
-        if let Some(plan) = known.filter(|_| !takes_over) {
-            self.check_mounts(target, plan).await?;
-        }
         let machine = self.store.machine();
         let repository = match Repository::open(target, &machine).await {
-            Err(RecoveryError::Unknown(missing)) if known.is_some() && !takes_over => {
+            Err(RecoveryError::Unknown(missing)) if is_known && !takes_over => {
                 return refuse(format!(
                     "{missing} This deployment has used the target before, and all its servers must see the same one. If it is a new \
                      disk, add --take-over"
@@ -60,6 +57,7 @@ impl Backups<'_> {
             opened => opened?,
         };
         repository.claim(&self.deployment().await?, takes_over).await?;
+        repository.check_disks(takes_over).await?;
         if takes_over {
             self.take_over(target, &repository).await?;
         }
@@ -70,7 +68,7 @@ impl Backups<'_> {
     pub(super) async fn record_broken_target(self, plan: &BackupPlan) -> Result<(), Error> {
         let usable = async {
             self.check_writable(&self.unseal(&plan.target)?).await?;
-            self.open(plan).await
+            self.open(plan).await?.check_disks(false).await
         };
         let (Some(_), Err(error)) = (plan.every, usable.await) else { return Ok(()) };
         let failure = Some((self.store.clock.now(), error.to_string()));
@@ -117,6 +115,7 @@ impl Backups<'_> {
             );
         }
         repository.check_owner(&deployment).await?;
+        repository.check_disks(false).await?;
         let (fence, newest) = self.check_token(&repository).await?;
         let is_repetition = plan.requested.is_none()
             && plan.every.is_some_and(|every| self.store.now().distance(newest.interval()) < every);
@@ -206,35 +205,11 @@ impl Backups<'_> {
         place.map_or(Ok(()), |place| refuse(format!("{name} is inside {place}, and would be lost with it")))
     }
 
-    /// Returns the hazard of a folder, and the mount points of its pool. A backup with a hazard still helps after a mistake.
-    pub(super) async fn examine_folder(
-        self,
-        files: &TargetFiles,
-    ) -> Result<(Option<StorageHazard>, Vec<String>), Error> {
-        let TargetFiles::Folder(root, threads) = files else { return Ok(Default::default()) };
+    /// Returns the hazard of a folder. It is only reported, because such a backup still helps after a mistake.
+    pub(super) async fn hazard_of(self, files: &TargetFiles) -> Result<Option<StorageHazard>, Error> {
+        let TargetFiles::Folder(root, threads) = files else { return Ok(None) };
         let (root, volumes) = (root.clone(), self.store.volumes().media());
-        threads
-            .run(move || (StorageHazard::of(&Medium::all_of(&root), &volumes), disk::pool_mounts(&root)))
-            .await
-    }
-
-    /// Refuses a folder whose pool lacks a disk that it had at the last backup.
-    pub(super) async fn check_mounts(
-        self,
-        target: &BackupTarget,
-        plan: &BackupPlan,
-    ) -> Result<(), RecoveryError> {
-        if plan.mounts.is_empty() {
-            return Ok(());
-        }
-        let TargetFiles::Folder(root, threads) = TargetFiles::new(target, self.store.machine().clock)? else {
-            return Ok(());
-        };
-        let mounts = plan.mounts.clone();
-        let problem = threads.run(move || disk::lost_mount(&root, &mounts)).await?;
-        problem.map_or(Ok(()), |problem| {
-            refuse(format!("{}: {problem}. If it has left the pool for good, add --take-over", plan.name))
-        })
+        threads.run(move || StorageHazard::of(&Medium::all_of(&root), &volumes)).await
     }
 
     /// Refuses a folder in which the server can create no file.

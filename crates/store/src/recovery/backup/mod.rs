@@ -17,6 +17,7 @@ mod admission;
 pub(super) mod archived;
 pub(crate) mod catalog;
 mod create;
+mod disks;
 mod locks;
 pub(super) mod parts;
 mod prune;
@@ -90,7 +91,7 @@ impl Backups<'_> {
                 "there are {PLANS_MAX} targets already; remove one with `holdall backup remove`"
             ));
         }
-        let repository = self.claim_target(target, known, options.takes_over).await;
+        let repository = self.claim_target(target, is_known, options.takes_over).await;
         if let (Err(_), Some(plan)) = (&repository, known) {
             self.record_broken_target(plan).await?;
         }
@@ -112,7 +113,6 @@ impl Backups<'_> {
                 requested: Some(now),
                 repository: repository.salt.clone(),
                 locks: old.locks.filter(|_| old.repository == repository.salt),
-                mounts: if options.takes_over { Vec::new() } else { old.mounts.clone() },
                 failure: None,
                 ..old
             })
@@ -147,7 +147,7 @@ impl Backups<'_> {
             None => tracing::info!(target = plan.name, "a backup is complete"),
         }
         let record = |now: Option<BackupPlan>| {
-            let (now, BackupPlan { last, failure, omission, locks, verified, hazard, mounts, .. }) =
+            let (now, BackupPlan { last, failure, omission, locks, verified, hazard, .. }) =
                 (now?, after.clone());
             // A request that came during the backup wants a later moment.
             let requested = now.requested.filter(|requested| Some(*requested) != plan.requested);
@@ -161,7 +161,6 @@ impl Backups<'_> {
                 locks,
                 verified,
                 hazard,
-                mounts,
                 ..now
             })
         };
@@ -196,7 +195,7 @@ impl Backups<'_> {
             repository.verify_and_remove(&manifest.summary.id).await?;
             plan.verified = Some(time);
         }
-        (plan.hazard, plan.mounts) = self.examine_folder(&repository.files).await?;
+        plan.hazard = self.hazard_of(&repository.files).await?;
         (plan.omission, plan.last) =
             (self.describe_omission(&manifest).await?, Some(manifest.summary.clone()));
         let pruned = repository.prune(plan, self.store).await;
@@ -224,9 +223,7 @@ impl Backups<'_> {
 
     /// Opens the repository of a plan.
     pub(in crate::recovery) async fn open(self, plan: &BackupPlan) -> Result<Repository, RecoveryError> {
-        let target = self.unseal(&plan.target)?;
-        self.check_mounts(&target, plan).await?;
-        let repository = Repository::open(&target, &self.store.machine()).await?;
+        let repository = Repository::open(&self.unseal(&plan.target)?, &self.store.machine()).await?;
         Ok(repository.reading_back(plan.reads_back))
     }
 

@@ -11,6 +11,7 @@ use serde::de::DeserializeOwned;
 use sha2::Digest as _;
 use sha2::Sha256;
 
+use super::disks::PoolDisks;
 use super::target::TargetFiles;
 use crate::auth::Secret;
 use crate::auth::key_of_passphrase;
@@ -36,13 +37,16 @@ const DIGEST_BYTES: usize = 32;
 
 /// The content of [`DESCRIPTION`]. It is the only file that is never encrypted.
 #[derive(Serialize, Deserialize)]
-struct RepositoryDescription {
+pub(super) struct RepositoryDescription {
     /// Format of the newest release that has written a backup; 1 for all up to format 13.
-    format: u16,
+    pub(super) format: u16,
     /// Random hexadecimal digits, for the key and for the digests of rows.
-    salt: String,
+    pub(super) salt: String,
     /// An empty text that is sealed with the key, in hexadecimal digits. Only encrypted repositories have it.
-    key_check: Option<String>,
+    pub(super) key_check: Option<String>,
+    /// Empty unless the target is a folder on a pool.
+    #[serde(default, skip_serializing_if = "PoolDisks::is_empty")]
+    pub(super) disks: PoolDisks,
 }
 
 /// An open repository.
@@ -116,9 +120,13 @@ impl Repository {
             let new = Self::new(files, hex::encode(salt), target, machine).await?;
             let key_check =
                 new.key.as_ref().map(|key| hex::encode(key.seal(&[], DESCRIPTION, new.entropy.as_ref())));
-            let description =
-                RepositoryDescription { format: DATA_FORMAT, salt: new.salt.clone(), key_check };
-            new.files.put(DESCRIPTION, serde_json::to_vec(&description).unwrap_or_default().into()).await?;
+            let description = RepositoryDescription {
+                format: DATA_FORMAT,
+                salt: new.salt.clone(),
+                key_check,
+                disks: PoolDisks::new(),
+            };
+            new.describe(&description).await?;
         }
         Self::open(target, machine).await
     }
@@ -155,13 +163,20 @@ impl Repository {
 
     /// Records the format of this release, so that earlier releases neither restore nor prune its backups.
     pub(super) async fn raise_format(&self) -> Result<(), RecoveryError> {
-        let bytes = self.files.get(DESCRIPTION).await?.unwrap_or_default();
-        let old: RepositoryDescription = serde_json::from_slice(&bytes).map_err(|_| damaged(DESCRIPTION))?;
+        let old = self.description().await?;
         if old.format < DATA_FORMAT {
-            let new = RepositoryDescription { format: DATA_FORMAT, ..old };
-            self.files.put(DESCRIPTION, serde_json::to_vec(&new).unwrap_or_default().into()).await?;
+            self.describe(&RepositoryDescription { format: DATA_FORMAT, ..old }).await?;
         }
         Ok(())
+    }
+
+    pub(super) async fn description(&self) -> Result<RepositoryDescription, RecoveryError> {
+        let bytes = self.files.get(DESCRIPTION).await?.unwrap_or_default();
+        serde_json::from_slice(&bytes).map_err(|_| damaged(DESCRIPTION))
+    }
+
+    pub(super) async fn describe(&self, description: &RepositoryDescription) -> Result<(), RecoveryError> {
+        Ok(self.files.put(DESCRIPTION, serde_json::to_vec(description).unwrap_or_default().into()).await?)
     }
 
     /// Sets whether each new file is read again and compared.
