@@ -182,12 +182,13 @@ def forgotten_branch(_: None) -> None:
                 on_pool.start()
                 true(lost in command(beside, *backup), "the backup without the mount point")
                 on_pool.kill()
-            command(beside, "backup", "remove", folder / "pool/backups", "--yes")
             with disk(folder, "spare", "b"):
                 (folder / "b/files").mkdir()
                 with pooled():
-                    true(lost in command(beside, *backup), "a new plan, with another disk at that mount point")
+                    true(lost in command(beside, *backup), "the backup with another disk at that mount point")
             with pooled():
+                command(beside, "backup", "remove", folder / "pool/backups", "--yes")
+                true("does not know" in command(beside, *backup), "the first backup of a new plan")
                 for words in ((*backup, "--take-over"), backup):
                     true("is complete" in command(beside, *words), str(words))
         finally:

@@ -10,6 +10,7 @@ use sha2::Sha256;
 use super::Record;
 use crate::base::Timestamp;
 use crate::s3::date;
+use crate::sys::disk::FileSystemId;
 use crate::sys::disk::StorageHazard;
 
 /// The backups to one target.
@@ -49,6 +50,8 @@ pub struct BackupPlan {
     pub verified: Option<Timestamp>,
     /// The reason why the folder of the last backup would be lost together with the deployment.
     pub hazard: Option<StorageHazard>,
+    /// The mount points and file systems of the pool that had that folder, if any.
+    pub disks: Vec<(String, Option<FileSystemId>)>,
 }
 
 /// The times of the backups in one repository. The archive keeps the content that they reference.
@@ -77,9 +80,9 @@ impl Record for BackupPlan {
 
     fn added_since(format: u8) -> usize {
         match format {
-            ..2 => 11,
-            2 => 3,
-            3 => 1,
+            ..2 => 12,
+            2 => 4,
+            3 => 2,
             _ => 0,
         }
     }

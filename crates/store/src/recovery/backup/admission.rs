@@ -35,19 +35,25 @@ use crate::sys::timer;
 const CHECK_TIME_MAX: Duration = Duration::from_secs(5);
 
 impl Backups<'_> {
-    /// Opens or creates the repository that an operator has named, and makes this deployment its writer. `is_known` says that
-    /// the server has a plan for the target.
+    /// Opens or creates the repository that an operator has named, and makes this deployment its writer. `known` is the plan
+    /// that the server has for the target.
     pub(super) async fn claim_target(
         self,
         target: &BackupTarget,
-        is_known: bool,
+        known: Option<&BackupPlan>,
         takes_over: bool,
     ) -> Result<Repository, RecoveryError> {
         self.check_outside(target).await?;
         self.check_writable(target).await?;
         let machine = self.store.machine();
+        let files = TargetFiles::new(target, self.store.machine().clock)?;
+        match known {
+            _ if takes_over => {}
+            Some(plan) => files.check_disks(plan).await?,
+            None => files.check_unused_pool().await?,
+        }
         let repository = match Repository::open(target, &machine).await {
-            Err(RecoveryError::Unknown(missing)) if is_known && !takes_over => {
+            Err(RecoveryError::Unknown(missing)) if known.is_some() && !takes_over => {
                 return refuse(format!(
                     "{missing} This deployment has used the target before, and all its servers must see the same one. If it is a new \
                      disk, add --take-over"
@@ -57,7 +63,6 @@ impl Backups<'_> {
             opened => opened?,
         };
         repository.claim(&self.deployment().await?, takes_over).await?;
-        repository.check_disks(takes_over).await?;
         if takes_over {
             self.take_over(target, &repository).await?;
         }
@@ -68,7 +73,7 @@ impl Backups<'_> {
     pub(super) async fn record_broken_target(self, plan: &BackupPlan) -> Result<(), Error> {
         let usable = async {
             self.check_writable(&self.unseal(&plan.target)?).await?;
-            self.open(plan).await?.check_disks(false).await
+            self.open(plan).await
         };
         let (Some(_), Err(error)) = (plan.every, usable.await) else { return Ok(()) };
         let failure = Some((self.store.clock.now(), error.to_string()));
@@ -115,7 +120,6 @@ impl Backups<'_> {
             );
         }
         repository.check_owner(&deployment).await?;
-        repository.check_disks(false).await?;
         let (fence, newest) = self.check_token(&repository).await?;
         let is_repetition = plan.requested.is_none()
             && plan.every.is_some_and(|every| self.store.now().distance(newest.interval()) < every);

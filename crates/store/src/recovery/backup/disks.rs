@@ -1,41 +1,57 @@
 //! The disks of a target on a pool.
 //!
 //! A pool without one of its disks shows only some backups, and the files of the others would look unused. The list of disks is in the
-//! description of the repository: a pool that lacks that file is not opened at all.
+//! plan, because a file in the target could be on the missing disk.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
-use super::repository::Repository;
-use super::repository::RepositoryDescription;
+use super::catalog::MANIFESTS;
+use super::catalog::PACKS;
+use super::catalog::PAGES;
+use super::repository::DESCRIPTION;
 use super::target::TargetFiles;
+use crate::meta::records::BackupPlan;
 use crate::recovery::RecoveryError;
 use crate::recovery::refuse;
+use crate::store::Error;
 use crate::sys::disk::FileSystemId;
 use crate::sys::disk::pool_mounts;
 
-/// The file system at each mount point.
-pub(super) type PoolDisks = BTreeMap<String, Option<FileSystemId>>;
+impl TargetFiles {
+    /// Returns each mount point of the pool of a folder, with its file system.
+    pub(super) async fn disks(&self) -> Result<Vec<(String, Option<FileSystemId>)>, Error> {
+        let Self::Folder(root, threads) = self else { return Ok(Vec::new()) };
+        let (root, identified) =
+            (root.clone(), |mount: String| (mount.clone(), FileSystemId::of(Path::new(&mount))));
+        threads.run(move || pool_mounts(&root).into_iter().map(identified).collect()).await
+    }
 
-impl Repository {
-    /// Refuses a folder whose pool lacks a disk that it had, unless the operator accepts that. Records the present disks.
-    pub(super) async fn check_disks(&self, accepts_loss: bool) -> Result<(), RecoveryError> {
-        let TargetFiles::Folder(root, threads) = &self.files else { return Ok(()) };
-        let root = root.clone();
-        let (disks, old) = (threads.run(move || disks_of(&root)).await?, self.description().await?);
-        match old.disks.iter().find(|(mount, id)| disks.get(*mount) != Some(id)) {
-            Some((lost, _)) if !accepts_loss => refuse(format!(
+    /// Refuses a folder whose pool lacks a disk that it had at the last backup.
+    pub(super) async fn check_disks(&self, plan: &BackupPlan) -> Result<(), RecoveryError> {
+        let disks = self.disks().await?;
+        plan.disks.iter().find(|disk| !disks.contains(disk)).map_or(Ok(()), |(lost, _)| {
+            refuse(format!(
                 "{}: its pool lacks the disk that it had at {lost}; mount that disk, and then the pool. If it has left the pool \
                  for good, add --take-over, and verify the older backups",
-                self.location
+                plan.name
+            ))
+        })
+    }
+
+    /// Refuses a folder on a pool that already has files of backups, for a server that does not know its disks.
+    pub(super) async fn check_unused_pool(&self) -> Result<(), RecoveryError> {
+        let Self::Folder(root, threads) = self else { return Ok(()) };
+        let path = root.clone();
+        let is_used = move || {
+            !pool_mounts(&path).is_empty()
+                && [DESCRIPTION, MANIFESTS, PAGES, PACKS, "parts"].iter().any(|name| path.join(name).exists())
+        };
+        match threads.run(is_used).await? {
+            true => refuse(format!(
+                "{} has backups on a pool whose disks this server does not know. Check that all are mounted, and add --take-over",
+                root.display()
             )),
-            _ if disks == old.disks => Ok(()),
-            _ => self.describe(&RepositoryDescription { disks, ..old }).await,
+            false => Ok(()),
         }
     }
-}
-
-fn disks_of(folder: &Path) -> PoolDisks {
-    let identified = |mount: String| (mount.clone(), FileSystemId::of(Path::new(&mount)));
-    pool_mounts(folder).into_iter().map(identified).collect()
 }

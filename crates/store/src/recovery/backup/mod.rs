@@ -40,6 +40,7 @@ use crate::meta::transfer;
 use crate::recovery::RecoveryError;
 use crate::recovery::backup::repository::Repository;
 use crate::recovery::backup::target::BackupTarget;
+use crate::recovery::backup::target::TargetFiles;
 use crate::recovery::refuse;
 use crate::store::Error;
 use crate::store::RecoveryKeys;
@@ -91,14 +92,15 @@ impl Backups<'_> {
                 "there are {PLANS_MAX} targets already; remove one with `holdall backup remove`"
             ));
         }
-        let repository = self.claim_target(target, is_known, options.takes_over).await;
+        let repository = self.claim_target(target, known, options.takes_over).await;
         if let (Err(_), Some(plan)) = (&repository, known) {
             self.record_broken_target(plan).await?;
         }
         let repository = repository?;
         let had_archived = (!is_known || options.takes_over)
             && repository.newest_sound_manifest().await?.origin.includes_archived;
-        let (sealed, now) = (self.seal(target)?, self.store.clock.now());
+        let (sealed, disks, now) =
+            (self.seal(target)?, repository.files.disks().await?, self.store.clock.now());
         let change = |old: Option<BackupPlan>| {
             let old = old.unwrap_or_else(|| BackupPlan { created: now, ..BackupPlan::default() });
             Some(BackupPlan {
@@ -113,6 +115,7 @@ impl Backups<'_> {
                 requested: Some(now),
                 repository: repository.salt.clone(),
                 locks: old.locks.filter(|_| old.repository == repository.salt),
+                disks: disks.clone(),
                 failure: None,
                 ..old
             })
@@ -147,7 +150,7 @@ impl Backups<'_> {
             None => tracing::info!(target = plan.name, "a backup is complete"),
         }
         let record = |now: Option<BackupPlan>| {
-            let (now, BackupPlan { last, failure, omission, locks, verified, hazard, .. }) =
+            let (now, BackupPlan { last, failure, omission, locks, verified, hazard, disks, .. }) =
                 (now?, after.clone());
             // A request that came during the backup wants a later moment.
             let requested = now.requested.filter(|requested| Some(*requested) != plan.requested);
@@ -161,6 +164,7 @@ impl Backups<'_> {
                 locks,
                 verified,
                 hazard,
+                disks,
                 ..now
             })
         };
@@ -195,7 +199,8 @@ impl Backups<'_> {
             repository.verify_and_remove(&manifest.summary.id).await?;
             plan.verified = Some(time);
         }
-        plan.hazard = self.hazard_of(&repository.files).await?;
+        (plan.hazard, plan.disks) =
+            (self.hazard_of(&repository.files).await?, repository.files.disks().await?);
         (plan.omission, plan.last) =
             (self.describe_omission(&manifest).await?, Some(manifest.summary.clone()));
         let pruned = repository.prune(plan, self.store).await;
@@ -223,7 +228,9 @@ impl Backups<'_> {
 
     /// Opens the repository of a plan.
     pub(in crate::recovery) async fn open(self, plan: &BackupPlan) -> Result<Repository, RecoveryError> {
-        let repository = Repository::open(&self.unseal(&plan.target)?, &self.store.machine()).await?;
+        let target = self.unseal(&plan.target)?;
+        TargetFiles::new(&target, self.store.machine().clock)?.check_disks(plan).await?;
+        let repository = Repository::open(&target, &self.store.machine()).await?;
         Ok(repository.reading_back(plan.reads_back))
     }
 

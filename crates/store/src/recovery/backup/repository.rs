@@ -11,7 +11,6 @@ use serde::de::DeserializeOwned;
 use sha2::Digest as _;
 use sha2::Sha256;
 
-use super::disks::PoolDisks;
 use super::target::TargetFiles;
 use crate::auth::Secret;
 use crate::auth::key_of_passphrase;
@@ -37,16 +36,13 @@ const DIGEST_BYTES: usize = 32;
 
 /// The content of [`DESCRIPTION`]. It is the only file that is never encrypted.
 #[derive(Serialize, Deserialize)]
-pub(super) struct RepositoryDescription {
+struct RepositoryDescription {
     /// Format of the newest release that has written a backup; 1 for all up to format 13.
-    pub(super) format: u16,
+    format: u16,
     /// Random hexadecimal digits, for the key and for the digests of rows.
-    pub(super) salt: String,
+    salt: String,
     /// An empty text that is sealed with the key, in hexadecimal digits. Only encrypted repositories have it.
-    pub(super) key_check: Option<String>,
-    /// Empty unless the target is a folder on a pool.
-    #[serde(default, skip_serializing_if = "PoolDisks::is_empty")]
-    pub(super) disks: PoolDisks,
+    key_check: Option<String>,
 }
 
 /// An open repository.
@@ -120,13 +116,9 @@ impl Repository {
             let new = Self::new(files, hex::encode(salt), target, machine).await?;
             let key_check =
                 new.key.as_ref().map(|key| hex::encode(key.seal(&[], DESCRIPTION, new.entropy.as_ref())));
-            let description = RepositoryDescription {
-                format: DATA_FORMAT,
-                salt: new.salt.clone(),
-                key_check,
-                disks: PoolDisks::new(),
-            };
-            new.describe(&description).await?;
+            let description =
+                RepositoryDescription { format: DATA_FORMAT, salt: new.salt.clone(), key_check };
+            new.files.put(DESCRIPTION, serde_json::to_vec(&description).unwrap_or_default().into()).await?;
         }
         Self::open(target, machine).await
     }
@@ -163,20 +155,13 @@ impl Repository {
 
     /// Records the format of this release, so that earlier releases neither restore nor prune its backups.
     pub(super) async fn raise_format(&self) -> Result<(), RecoveryError> {
-        let old = self.description().await?;
+        let bytes = self.files.get(DESCRIPTION).await?.unwrap_or_default();
+        let old: RepositoryDescription = serde_json::from_slice(&bytes).map_err(|_| damaged(DESCRIPTION))?;
         if old.format < DATA_FORMAT {
-            self.describe(&RepositoryDescription { format: DATA_FORMAT, ..old }).await?;
+            let new = RepositoryDescription { format: DATA_FORMAT, ..old };
+            self.files.put(DESCRIPTION, serde_json::to_vec(&new).unwrap_or_default().into()).await?;
         }
         Ok(())
-    }
-
-    pub(super) async fn description(&self) -> Result<RepositoryDescription, RecoveryError> {
-        let bytes = self.files.get(DESCRIPTION).await?.unwrap_or_default();
-        serde_json::from_slice(&bytes).map_err(|_| damaged(DESCRIPTION))
-    }
-
-    pub(super) async fn describe(&self, description: &RepositoryDescription) -> Result<(), RecoveryError> {
-        Ok(self.files.put(DESCRIPTION, serde_json::to_vec(description).unwrap_or_default().into()).await?)
     }
 
     /// Sets whether each new file is read again and compared.
