@@ -418,7 +418,15 @@ async fn a_change_without_a_majority_is_refused() {
     }
     fixture.look().await;
     fixture.store.volumes().drain(VolumeId::from_bytes([1; 16]), false).await.unwrap();
-    assert_eq!(fixture.roster_in(&fixture.root(0)).revision, fixture.roster_in(&fixture.root(3)).revision);
+    // The change returns when a majority has it. The last volume follows.
+    let revision = fixture.store.local_volumes.members().roster().revision;
+    let is_everywhere = || (0..4).all(|number| fixture.roster_in(&fixture.root(number)).revision == revision);
+    let written = async {
+        while !is_everywhere() {
+            crate::sys::timer::sleep(std::time::Duration::from_millis(1)).await;
+        }
+    };
+    crate::sys::timer::timeout(std::time::Duration::from_secs(10), written).await.unwrap();
 }
 
 /// If the operator has not set the number of copies, it follows the number of volumes. A volume that is
