@@ -138,6 +138,8 @@ pub struct Volume {
     lacks_modes: bool,
     /// Directory of a MinIO server that contained the volume when it was opened.
     minio_around: Option<PathBuf>,
+    /// The highest revision that [`Self::advance_roster`] has written. It is locked during a write.
+    roster_revision: Mutex<u64>,
     /// Lock that keeps other processes from opening the volume.
     _lock: Option<FileLock>,
 }
@@ -209,6 +211,7 @@ impl Volume {
             media: Medium::all_of(root),
             lacks_modes: false,
             minio_around: minio_data_around(root),
+            roster_revision: Mutex::default(),
             _lock: None,
         }
     }
@@ -238,6 +241,19 @@ impl Volume {
             true => roster.write(self.disk.as_ref(), &self.root),
             false => Err(Error::new("write", &self.root, VolumeErrorKind::Missing)),
         }
+    }
+
+    /// The same for a running server, unless a later revision was written. A change does not wait for the slowest volume, so its write
+    /// can overlap with that of the next change.
+    #[doc(hidden)]
+    pub fn advance_roster(&self, roster: &Roster) -> Result<(), Error> {
+        let mut written = self.roster_revision.lock();
+        if roster.revision >= *written {
+            self.store_roster(roster)?;
+            *written = roster.revision;
+        }
+        drop(written);
+        Ok(())
     }
 
     /// Returns the id of the volume.

@@ -397,3 +397,16 @@ fn exact_bytes_of_a_footer() {
     assert_eq!(bytes[76..], crc32fast::hash(&expected).to_le_bytes());
     assert!(format::Footer::decode(&bytes).is_ok_and(|(decoded, _)| decoded == footer));
 }
+
+#[test]
+fn overlapping_writes_of_the_roster_leave_the_latest() {
+    let disk = SimDisk::default();
+    let (volume, first) = (&volume_on(&disk), Roster::forming(identity().deployment_id, Vec::new()));
+    let roster = |revision| Roster { revision, ..first.clone() };
+    std::thread::scope(|threads| {
+        for roster in (1..=16).rev().map(roster) {
+            threads.spawn(move || volume.advance_roster(&roster).unwrap());
+        }
+    });
+    assert_eq!(Roster::read(&disk, Path::new(ROOT)).unwrap().unwrap().revision, 16);
+}

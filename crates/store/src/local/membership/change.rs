@@ -230,7 +230,7 @@ impl Membership {
         if let Some(volume) = slot.volume() {
             slot.detach();
             let id = slot.id();
-            let started = slot.pool.start(move || match volume.store_roster(&roster) {
+            let started = slot.pool.start(move || match volume.advance_roster(&roster) {
                 Ok(()) => {}
                 Err(error) => tracing::debug!(volume = %id, %error, "it does not know that it was removed"),
             });
@@ -320,7 +320,7 @@ impl Membership {
             let (roster, done, id) = (Arc::clone(roster), done.clone(), slot.id());
             let presence = Arc::clone(&self.presence);
             let started = slot.pool.start(move || {
-                let outcome = volume.store_roster(&roster);
+                let outcome = volume.advance_roster(&roster);
                 match &outcome {
                     Ok(()) => {
                         let mut presence = presence.lock();
