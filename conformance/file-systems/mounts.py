@@ -196,6 +196,108 @@ def forgotten_branch(_: None) -> None:
             beside.kill()
 
 
+@check("a server that sees no branches misses a disk of its backups")
+def hidden_branches(_: None) -> None:
+    if not shutil.which("mergerfs"):
+        raise checks.Skipped("needs mergerfs")
+    with disks("a", "b") as folder, disk(folder, "a"):
+        server = holdall.Server(holdall.binary(), [str(folder / "data")], str(folder / "log"))
+        server.wrapper = ["unshare", "--mount", "sh", "-ec", 'mount -t tmpfs tmpfs "$0/a"; mount -t tmpfs tmpfs "$0/b"; exec "$@"', str(folder)]
+        for state, words in ((disk(folder, "b"), "is complete"), (contextlib.nullcontext(), f"lacks the disk that it had at {folder}/b"),
+                             (disk(folder, "b"), "is complete")):
+            with state, mounted_at(folder / "pool", "mergerfs", "-o", "minfreespace=1M", f"{folder}/a:{folder}/b"):
+                for name in filter(lambda name: (folder / name).is_mount(), "ab"):
+                    (folder / name / "backups").mkdir(exist_ok=True)
+                try:
+                    server.start()
+                    answer = command(server, "backup", "create", folder / "pool/backups")
+                    true(words in answer, answer)
+                finally:
+                    server.kill()
+
+
+@check("without extended attributes, a backup is missed if its disk is, but not if it was deleted")
+def vanished_backup(_: None) -> None:
+    if not shutil.which("mergerfs"):
+        raise checks.Skipped("needs mergerfs")
+    with disks("a", "b") as folder, disk(folder, "a"), disk(folder, "b"):
+        def pooled(*names: str) -> contextlib.AbstractContextManager[None]:
+            options = "category.create=ff,minfreespace=1M,xattr=nosys"
+            return mounted_at(folder / "pool", "mergerfs", "-o", options, ":".join(str(folder / name) for name in names))
+
+        def backup(words: str, *options: str) -> None:
+            answer = command(server, "backup", "create", target, *options)
+            true(words in answer, answer)
+
+        server, target = holdall.Server(holdall.binary(), [str(folder / "data")], str(folder / "log")), folder / "pool/backups"
+        try:
+            server.start()
+            for order in ("ab", "ba", "ab"):
+                with pooled(*order):
+                    backup("is complete")
+            (second,) = os.listdir(folder / "b/backups/backups")
+            with pooled("a"):
+                backup(f"{second} has vanished")
+                backup("is complete", "--take-over")
+            with pooled("a", "b"):
+                backup(f"{second} has appeared")
+                backup("is complete", "--take-over")
+                command(server, "backup", "delete", target, "--id", second, "--yes")
+                for _turn in range(2):
+                    backup("is complete")
+            equal(os.listdir(folder / "b/backups/backups"), [], "the manifests and tombstones on the second disk")
+        finally:
+            server.kill()
+
+
+@check("two repositories that a pool merges are refused, and lose no file")
+def merged_repositories(_: None) -> None:
+    if not shutil.which("mergerfs"):
+        raise checks.Skipped("needs mergerfs")
+    with disks("a", "b") as folder, disk(folder, "a"), disk(folder, "b"):
+        def pooled(*names: str) -> contextlib.AbstractContextManager[None]:
+            return mounted_at(folder / "pool", "mergerfs", "-o", "minfreespace=1M", ":".join(str(folder / name) for name in names))
+
+        def backup(verb: str, *options: str, name: str = "backups") -> str:
+            return command(server, "backup", verb, folder / "pool" / name, "--passphrase-file", folder / "passphrase", *options)
+
+        (folder / "passphrase").write_text("a long passphrase")
+        server = holdall.Server(holdall.binary(), [str(folder / "data")], str(folder / "log"))
+        try:
+            server.start()
+            for name in "ab":
+                with pooled(name):
+                    true("is complete" in backup("create", "--take-over", "--every", "1h"), f"the backup on {name}")
+            files = sorted(folder.glob("?/backups/**/*"))
+            for order in ("ab", "ba"):
+                with pooled(*order):
+                    for words in (("create", "--keep-last", "1"), ("create", "--take-over"), ("list",)):
+                        answer = backup(*words)
+                        true("merges several repositories" in answer, f"{words}: {answer}")
+                    # The newest backup can be read if its disk comes first.
+                    answer = backup("verify", "--remove-damaged", "--yes")
+                    true(("is sound" if order == "ba" else "merges several repositories") in answer, answer)
+            equal(sorted(folder.glob("?/backups/**/*")), files, "the files")
+            true("merges several repositories" in command(server, "status"), "the status names no cause")
+            (folder / "a/backups").rename(folder / "a/older")
+            # A disk of the older repository can be overlooked.
+            shutil.copytree(folder / "a/older", folder / "a/backups", ignore=shutil.ignore_patterns("holdall-backup.json"))
+            with pooled("a", "b"):
+                files = sorted(folder.glob("?/backups/**/*"))
+                for answer in (backup("create"), backup("list")):
+                    true(f"The folder is at {folder}/a/backups, {folder}/b/backups" in answer, answer)
+                backup("verify", "--remove-damaged", "--yes")
+                equal(sorted(folder.glob("?/backups/**/*")), files, "the files after an incomplete rename")
+            shutil.rmtree(folder / "a/backups")
+            # Equal copies of a file are no conflict.
+            shutil.copytree(folder / "b/backups", folder / "a/backups")
+            with pooled("a", "b"):
+                true("is sound" in backup("verify", name="older"), "the hidden backup")
+                true("is complete" in backup("create"), "the next backup")
+        finally:
+            server.kill()
+
+
 @check("a replaced first disk starts no empty deployment, whether or not other disks were added")
 def replaced_disk(_: None) -> None:
     with disks("first", "added", "new") as folder:

@@ -1,12 +1,14 @@
-//! Finds the branches of a mergerfs pool whose disks are not mounted.
+//! Finds the branches of a mergerfs pool whose disks are not mounted, and the files that one branch hides on another.
 //!
-//! mergerfs then lacks some files, and creates new ones in the bare mount point, where the disk hides them later.
+//! Without a disk, mergerfs lacks some files, and creates new ones in the bare mount point, where the disk hides them later.
 
 use std::io;
 use std::path::Path;
 use std::path::PathBuf;
 
+use super::RealDisk;
 use super::file_system::mount_point_of;
+use super::read_file;
 use super::resolve_links;
 use crate::sys::machine::file_system_of;
 use crate::sys::machine::is_on_fuse;
@@ -55,23 +57,54 @@ pub fn pool_mounts(path: &Path) -> Vec<String> {
         .collect()
 }
 
-/// Returns the top of the pool that contains a path, and its branches. After a bind mount, the top is no ancestor of the path.
-pub(super) fn pool_around(path: &Path) -> Option<(PathBuf, Vec<PathBuf>)> {
-    let existing = path.ancestors().find(|path| path.exists()).filter(|path| is_on_fuse(path))?;
+/// Returns the paths of a file or folder on the branches of its pool. A container gets them too, but cannot open them.
+pub fn branch_copies(path: &Path) -> Vec<String> {
+    let list = attribute(path, "user.mergerfs.allpaths").unwrap_or_default();
+    list.split('\0').filter(|copy| !copy.is_empty()).map(str::to_owned).collect()
+}
+
+/// Returns the copies of a file on the branches of its pool, unless they are known to be equal. The pool shows only one of them, and
+/// deletes all.
+pub fn conflicting_copies(path: &Path) -> Option<Vec<String>> {
+    let copies = branch_copies(path);
+    let content = |copy: &String| read_file(&RealDisk, Path::new(copy)).ok();
+    let are_equal = |pair: &[String]| content(&pair[0]).is_some_and(|first| Some(first) == content(&pair[1]));
+    (!copies.windows(2).all(are_equal)).then_some(copies)
+}
+
+/// Returns whether a path is on a pool. This needs neither its branches nor its extended attributes.
+pub fn is_on_pool(path: &Path) -> bool {
+    !pool_mount_points(path).is_empty()
+}
+
+/// Returns the places at which the pool that contains a path is mounted.
+fn pool_mount_points(path: &Path) -> Vec<PathBuf> {
+    let Some(existing) = path.ancestors().find(|path| path.exists()).filter(|path| is_on_fuse(path)) else {
+        return Vec::new();
+    };
     let (device, mounts) =
         (file_system_of(existing).ok(), std::fs::read_to_string(MOUNTS).unwrap_or_default());
     let pools = mounts.lines().filter(|line| line.contains(" fuse.mergerfs "));
     let pools = pools.filter_map(|line| Some(PathBuf::from(line.split(' ').nth(1)?.replace("\\040", " "))));
-    let mut tops =
-        mount_point_of(existing).into_iter().chain(pools).filter(|top| file_system_of(top).ok() == device);
+    pools.filter(|top| file_system_of(top).ok() == device).collect()
+}
+
+/// Returns the top of the pool that contains a path, and its branches. After a bind mount, the top is no ancestor of the path.
+pub(super) fn pool_around(path: &Path) -> Option<(PathBuf, Vec<PathBuf>)> {
+    let existing = path.ancestors().find(|path| path.exists()).filter(|path| is_on_fuse(path))?;
+    let mut tops = mount_point_of(existing).into_iter().chain(pool_mount_points(existing));
     tops.find_map(|top| branches_of(&top).map(|branches| (top, branches)))
 }
 
 /// Reads a list such as `/a=RW:/b=RO`.
 fn branches_of(pool: &Path) -> Option<Vec<PathBuf>> {
-    let mut list = vec![0; 64 << 10];
-    let length =
-        rustix::fs::getxattr(pool.join(CONTROL_FILE), "user.mergerfs.branches", &mut list[..]).ok()?;
-    let branches = std::str::from_utf8(&list[..length]).ok()?.split(':');
+    let list = attribute(&pool.join(CONTROL_FILE), "user.mergerfs.branches")?;
+    let branches = list.split(':');
     Some(branches.map(|branch| branch.rsplit_once('=').map_or(branch, |(path, _mode)| path).into()).collect())
+}
+
+fn attribute(path: &Path, name: &str) -> Option<String> {
+    let mut value = vec![0; 64 << 10];
+    let length = rustix::fs::getxattr(path, name, &mut value[..]).ok()?;
+    Some(String::from_utf8_lossy(&value[..length]).into_owned())
 }

@@ -50,8 +50,10 @@ pub struct BackupPlan {
     pub verified: Option<Timestamp>,
     /// The reason why the folder of the last backup would be lost together with the deployment.
     pub hazard: Option<StorageHazard>,
-    /// The mount points and file systems of the pool that had that folder, if any.
+    /// The mount points and file systems of the pool that had that folder, if any. In a container, its paths on the branches.
     pub disks: Vec<(String, Option<FileSystemId>)>,
+    /// The ids of the backups that a folder on a pool had, in order. It is empty for other targets.
+    pub pooled: Vec<String>,
 }
 
 /// The times of the backups in one repository. The archive keeps the content that they reference.
@@ -80,9 +82,9 @@ impl Record for BackupPlan {
 
     fn added_since(format: u8) -> usize {
         match format {
-            ..2 => 12,
-            2 => 4,
-            3 => 2,
+            ..2 => 13,
+            2 => 5,
+            3 => 3,
             _ => 0,
         }
     }

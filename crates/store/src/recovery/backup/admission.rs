@@ -47,9 +47,13 @@ impl Backups<'_> {
         self.check_writable(target).await?;
         let machine = self.store.machine();
         let files = TargetFiles::new(target, self.store.machine().clock)?;
+        files.check_single().await?;
         match known {
             _ if takes_over => {}
-            Some(plan) => files.check_disks(plan).await?,
+            Some(plan) => {
+                files.check_pool(plan).await?;
+                files.check_backups(plan).await?;
+            }
             None => files.check_unused_pool().await?,
         }
         let repository = match Repository::open(target, &machine).await {
@@ -73,7 +77,7 @@ impl Backups<'_> {
     pub(super) async fn record_broken_target(self, plan: &BackupPlan) -> Result<(), Error> {
         let usable = async {
             self.check_writable(&self.unseal(&plan.target)?).await?;
-            self.open(plan).await
+            self.open(plan).await?.files.check_backups(plan).await
         };
         let (Some(_), Err(error)) = (plan.every, usable.await) else { return Ok(()) };
         let failure = Some((self.store.clock.now(), error.to_string()));
@@ -121,6 +125,8 @@ impl Backups<'_> {
         }
         repository.check_owner(&deployment).await?;
         let (fence, newest) = self.check_token(&repository).await?;
+        // An old snapshot misses backups too, but must get its hold first.
+        repository.files.check_backups(plan).await?;
         let is_repetition = plan.requested.is_none()
             && plan.every.is_some_and(|every| self.store.now().distance(newest.interval()) < every);
         // Without commits, the plan cannot record a backup and stays due. One backup for each request or interval is enough.

@@ -8,7 +8,10 @@ use std::collections::BTreeSet;
 use serde::Deserialize;
 use serde::Serialize;
 
+use super::repository::DESCRIPTION;
+use super::repository::OWNER;
 use super::repository::damaged;
+use super::target::TargetFiles;
 use crate::base::BlobId;
 use crate::base::Timestamp;
 use crate::meta::ColumnFamily;
@@ -19,6 +22,7 @@ use crate::meta::records::FencingToken;
 use crate::recovery::RecoveryError;
 use crate::recovery::backup::repository::Repository;
 use crate::s3::date;
+use crate::store::Error;
 
 /// Folder of the manifests.
 pub(super) const MANIFESTS: &str = "backups";
@@ -107,6 +111,31 @@ pub(super) fn is_out_of_order(id: &str) -> bool {
     id.contains('_')
 }
 
+/// Returns whether a name ends with a date as [`next_id`] writes it.
+pub(super) fn is_backup_id(name: &str) -> bool {
+    name.replace(|letter: char| letter.is_ascii_digit(), "0").ends_with("00000000T000000-000Z")
+}
+
+impl TargetFiles {
+    /// Returns the ids of the complete backups, the oldest first.
+    pub(super) async fn backup_ids(&self) -> Result<Vec<String>, Error> {
+        let mut ids = self.list(MANIFESTS).await?;
+        ids.retain(|id| is_backup_id(id));
+        ids.sort();
+        Ok(ids)
+    }
+
+    /// Returns whether the target has any file that a repository would take for its own.
+    pub(super) async fn is_used(&self) -> Result<bool, Error> {
+        let mut is_used =
+            self.has(DESCRIPTION).await? || self.has(OWNER).await? || !self.backup_ids().await?.is_empty();
+        for folder in [PAGES, PACKS, DIGESTS] {
+            is_used = is_used || self.list(folder).await?.iter().any(|name| name.parse::<BlobId>().is_ok());
+        }
+        Ok(is_used || self.has_slices().await?)
+    }
+}
+
 /// The rows after the previous segment of the same column family, up to and including `last`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct RowSegment {
@@ -165,10 +194,7 @@ pub(super) fn file(folder: &str, id: BlobId) -> String {
 impl Repository {
     /// Returns the ids of the complete backups, oldest first.
     pub async fn backup_ids(&self) -> Result<Vec<String>, RecoveryError> {
-        let mut ids = self.files.list(MANIFESTS).await?;
-        ids.retain(|id| id.ends_with('Z'));
-        ids.sort();
-        Ok(ids)
+        Ok(self.files.backup_ids().await?)
     }
 
     /// Returns the manifest of a backup, or of the newest one.

@@ -1,33 +1,103 @@
 //! The disks of a target on a pool.
 //!
-//! A pool without one of its disks shows only some backups, and the files of the others would look unused. The list of disks is in the
-//! plan, because a file in the target could be on the missing disk.
+//! A pool without one of its disks shows only some backups, and the files of the others would look unused. The lists of disks and of
+//! backups are in the plan, because a file in the target could be on the missing disk.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::catalog::MANIFESTS;
-use super::catalog::PACKS;
-use super::catalog::PAGES;
+use super::catalog::is_backup_id;
 use super::repository::DESCRIPTION;
+use super::repository::OWNER;
 use super::target::TargetFiles;
 use crate::meta::records::BackupPlan;
 use crate::recovery::RecoveryError;
 use crate::recovery::refuse;
 use crate::store::Error;
 use crate::sys::disk::FileSystemId;
+use crate::sys::disk::branch_copies;
+use crate::sys::disk::conflicting_copies;
+use crate::sys::disk::is_on_pool;
 use crate::sys::disk::pool_mounts;
 
+/// End of the name that a deleted manifest on a pool keeps until the plan no longer lists it.
+const TOMBSTONE: &str = ".deleted";
+
 impl TargetFiles {
-    /// Returns each mount point of the pool of a folder, with its file system.
+    /// Returns whether the target is a folder on a pool.
+    pub(super) async fn is_pooled(&self) -> Result<bool, Error> {
+        let Self::Folder(root, threads) = self else { return Ok(false) };
+        let path = root.clone();
+        threads.run(move || is_on_pool(&path)).await
+    }
+
+    /// Returns the ids of the backups on a pool, and none for other targets.
+    pub(super) async fn pooled_backups(&self) -> Result<Vec<String>, Error> {
+        if self.is_pooled().await? { self.backup_ids().await } else { Ok(Vec::new()) }
+    }
+
+    /// Deletes a manifest. On a pool it leaves a tombstone, because a manifest on an unmounted disk is missing too.
+    pub(super) async fn delete_manifest(&self, id: &str) -> Result<(), Error> {
+        let name = format!("{MANIFESTS}/{id}");
+        match self.is_pooled().await? {
+            true => self.rename(&name, &format!("{name}{TOMBSTONE}")).await,
+            false => self.delete(&name).await,
+        }
+    }
+
+    /// Deletes the tombstones that a stored plan no longer needs.
+    pub(super) async fn delete_tombstones(&self, plan: &BackupPlan) -> Result<(), Error> {
+        let names = if self.is_pooled().await? { self.list(MANIFESTS).await? } else { Vec::new() };
+        for id in names.iter().filter_map(|name| name.strip_suffix(TOMBSTONE)) {
+            if is_backup_id(id) && !plan.pooled.iter().any(|known| known == id) {
+                self.delete(&format!("{MANIFESTS}/{id}{TOMBSTONE}")).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Refuses a pool that lacks a disk, or merges repositories.
+    pub(super) async fn check_pool(&self, plan: &BackupPlan) -> Result<(), RecoveryError> {
+        self.check_disks(plan).await?;
+        self.check_single().await
+    }
+
+    /// Refuses a pool on which a backup has vanished, or an old one has appeared. Unlike the list of disks, this needs no help from mergerfs.
+    pub(super) async fn check_backups(&self, plan: &BackupPlan) -> Result<(), RecoveryError> {
+        let Some(newest) = plan.pooled.last() else { return Ok(()) };
+        let names = BTreeSet::from_iter(self.list(MANIFESTS).await?);
+        let has_vanished =
+            |id: &&String| !names.contains(*id) && !names.contains(&format!("{id}{TOMBSTONE}"));
+        let has_appeared =
+            |id: &&String| is_backup_id(id) && *id < newest && plan.pooled.binary_search(id).is_err();
+        let change = match (plan.pooled.iter().find(has_vanished), names.iter().find(has_appeared)) {
+            (Some(id), _) => format!("the backup {id} has vanished from"),
+            (None, Some(id)) => format!("the old backup {id} has appeared on"),
+            (None, None) => return Ok(()),
+        };
+        refuse(format!(
+            "{}: {change} its pool; mount all disks, and then the pool. If that changes nothing, add --take-over, and verify the \
+             older backups",
+            plan.name
+        ))
+    }
+
+    /// Returns each mount point of the pool of a folder, with its file system. For a branch that the server cannot see, as in a
+    /// container, it returns the path of the folder there.
     pub(super) async fn disks(&self) -> Result<Vec<(String, Option<FileSystemId>)>, Error> {
         let Self::Folder(root, threads) = self else { return Ok(Vec::new()) };
         let (root, identified) =
-            (root.clone(), |mount: String| (mount.clone(), FileSystemId::of(Path::new(&mount))));
-        threads.run(move || pool_mounts(&root).into_iter().map(identified).collect()).await
+            (root.clone(), |place: String| (place.clone(), FileSystemId::of(Path::new(&place))));
+        let find = move || {
+            let unseen = branch_copies(&root).into_iter().filter(|copy| !Path::new(copy).exists());
+            pool_mounts(&root).into_iter().chain(unseen).map(identified).collect()
+        };
+        threads.run(find).await
     }
 
     /// Refuses a folder whose pool lacks a disk that it had at the last backup.
-    pub(super) async fn check_disks(&self, plan: &BackupPlan) -> Result<(), RecoveryError> {
+    async fn check_disks(&self, plan: &BackupPlan) -> Result<(), RecoveryError> {
         let disks = self.disks().await?;
         plan.disks.iter().find(|disk| !disks.contains(disk)).map_or(Ok(()), |(lost, _)| {
             refuse(format!(
@@ -40,18 +110,36 @@ impl TargetFiles {
 
     /// Refuses a folder on a pool that already has files of backups, for a server that does not know its disks.
     pub(super) async fn check_unused_pool(&self) -> Result<(), RecoveryError> {
-        let Self::Folder(root, threads) = self else { return Ok(()) };
-        let path = root.clone();
-        let is_used = move || {
-            !pool_mounts(&path).is_empty()
-                && [DESCRIPTION, MANIFESTS, PAGES, PACKS, "parts"].iter().any(|name| path.join(name).exists())
-        };
-        match threads.run(is_used).await? {
+        let Self::Folder(root, _) = self else { return Ok(()) };
+        match self.is_pooled().await? && self.is_used().await? {
             true => refuse(format!(
                 "{} has backups on a pool whose disks this server does not know. Check that all are mounted, and add --take-over",
                 root.display()
             )),
             false => Ok(()),
         }
+    }
+
+    /// Refuses a folder in which a pool merges two repositories. One of them was created while the disks of the other were not mounted.
+    pub(super) async fn check_single(&self) -> Result<(), RecoveryError> {
+        self.check_copies(DESCRIPTION).await?;
+        self.check_copies(OWNER).await
+    }
+
+    /// Refuses a file that differs between the branches of a pool.
+    pub(super) async fn check_copies(&self, name: &str) -> Result<(), RecoveryError> {
+        let Self::Folder(root, threads) = self else { return Ok(()) };
+        let (folder, file) = (root.clone(), root.join(name));
+        let find = move || conflicting_copies(&file).map(|copies| (copies, branch_copies(&folder)));
+        threads.run(find).await?.map_or(Ok(()), |(files, folders)| {
+            refuse(format!(
+                "{} merges several repositories: its pool has {}. The folder is at {}. Rename it on every disk that was not mounted \
+                 when the newer repository began, which makes the older one a target of its own. If those files are only duplicates, \
+                 keep one of them",
+                root.display(),
+                files.join(" and "),
+                folders.join(", ")
+            ))
+        })
     }
 }

@@ -101,6 +101,7 @@ impl Backups<'_> {
             && repository.newest_sound_manifest().await?.origin.includes_archived;
         let (sealed, disks, now) =
             (self.seal(target)?, repository.files.disks().await?, self.store.clock.now());
+        let pooled = repository.files.pooled_backups().await?;
         let change = |old: Option<BackupPlan>| {
             let old = old.unwrap_or_else(|| BackupPlan { created: now, ..BackupPlan::default() });
             Some(BackupPlan {
@@ -116,6 +117,7 @@ impl Backups<'_> {
                 repository: repository.salt.clone(),
                 locks: old.locks.filter(|_| old.repository == repository.salt),
                 disks: disks.clone(),
+                pooled: pooled.clone(),
                 failure: None,
                 ..old
             })
@@ -150,7 +152,7 @@ impl Backups<'_> {
             None => tracing::info!(target = plan.name, "a backup is complete"),
         }
         let record = |now: Option<BackupPlan>| {
-            let (now, BackupPlan { last, failure, omission, locks, verified, hazard, disks, .. }) =
+            let (now, BackupPlan { last, failure, omission, locks, verified, hazard, disks, pooled, .. }) =
                 (now?, after.clone());
             // A request that came during the backup wants a later moment.
             let requested = now.requested.filter(|requested| Some(*requested) != plan.requested);
@@ -165,6 +167,7 @@ impl Backups<'_> {
                 verified,
                 hazard,
                 disks,
+                pooled,
                 ..now
             })
         };
@@ -174,6 +177,7 @@ impl Backups<'_> {
     /// Does the steps of a backup, and writes their results into the plan.
     async fn attempt<P: Throttle>(self, plan: &mut BackupPlan, throttle: &P) -> Result<(), RecoveryError> {
         let (repository, origin) = self.admit(plan).await?;
+        repository.files.delete_tombstones(plan).await?;
         // This makes room in a full target. Its failure must not prevent a backup.
         let collected = repository.collect_garbage(self.store).await;
         repository.raise_format().await?;
@@ -199,11 +203,14 @@ impl Backups<'_> {
             repository.verify_and_remove(&manifest.summary.id).await?;
             plan.verified = Some(time);
         }
+        // A disk can leave the pool during a backup.
+        repository.files.check_backups(plan).await?;
         (plan.hazard, plan.disks) =
             (self.hazard_of(&repository.files).await?, repository.files.disks().await?);
         (plan.omission, plan.last) =
             (self.describe_omission(&manifest).await?, Some(manifest.summary.clone()));
         let pruned = repository.prune(plan, self.store).await;
+        plan.pooled = repository.files.pooled_backups().await?;
         match repository.extend_locks(&manifest.summary.id, plan.locks).await {
             Ok(None) if plan.locks.is_some() && plan.requested.is_none() => {
                 let unlocked = "the backup was written, but the target no longer locks new files; `holdall backup create` accepts that";
@@ -229,7 +236,7 @@ impl Backups<'_> {
     /// Opens the repository of a plan.
     pub(in crate::recovery) async fn open(self, plan: &BackupPlan) -> Result<Repository, RecoveryError> {
         let target = self.unseal(&plan.target)?;
-        TargetFiles::new(&target, self.store.machine().clock)?.check_disks(plan).await?;
+        TargetFiles::new(&target, self.store.machine().clock)?.check_pool(plan).await?;
         let repository = Repository::open(&target, &self.store.machine()).await?;
         Ok(repository.reading_back(plan.reads_back))
     }

@@ -9,6 +9,7 @@ use futures_util::TryStreamExt as _;
 use futures_util::stream;
 
 use super::repository::damaged;
+use super::target::TargetFiles;
 use crate::base::BlobId;
 use crate::meta::Row;
 use crate::meta::keys;
@@ -65,6 +66,21 @@ fn slice_name(blob: BlobId, number: u32, count: u32) -> String {
 pub(super) fn parse_name(name: &str) -> Option<(BlobId, u32, u32)> {
     let mut fields = name.splitn(3, '-');
     Some((fields.next()?.parse().ok()?, fields.next()?.parse().ok()?, fields.next()?.parse().ok()?))
+}
+
+impl TargetFiles {
+    /// Returns whether the target has a slice of any part.
+    pub(super) async fn has_slices(&self) -> Result<bool, Error> {
+        // A bucket lists the slices with their folders, and a file system only the folders.
+        let names = self.list("parts").await?;
+        for folder in (0..=u8::MAX).map(folder) {
+            let is_listed = names.iter().any(|name| name.split('/').next() == folder.strip_prefix("parts/"));
+            if is_listed && self.list(&folder).await?.iter().any(|name| parse_name(name).is_some()) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
 }
 
 impl PartFolder {

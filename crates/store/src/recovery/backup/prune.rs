@@ -86,7 +86,7 @@ impl Repository {
         // A full target may take the marker only afterwards.
         let marked = self.note_garbage().await;
         for id in ids {
-            self.files.delete(&format!("{MANIFESTS}/{id}")).await?;
+            self.files.delete_manifest(id).await?;
         }
         self.files.sync(MANIFESTS).await?;
         Ok(if marked.is_ok() { marked } else { self.note_garbage().await }?)
@@ -163,7 +163,9 @@ impl Repository {
         is_unused: impl AsyncFn(&str) -> Result<bool, Error>,
     ) -> Result<(), Error> {
         let names = self.files.list(folder).await?;
-        let delete = async |name: String| match name.ends_with(".new") || is_unused(&name).await? {
+        let is_own = |name: &str| name.parse::<BlobId>().is_ok() || parse_name(name).is_some();
+        let is_partial = |name: &str| name.strip_suffix(".new").is_some_and(is_own);
+        let delete = async |name: String| match is_partial(&name) || is_unused(&name).await? {
             true => self.files.delete(&format!("{folder}/{name}")).await,
             false => Ok(()),
         };

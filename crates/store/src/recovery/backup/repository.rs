@@ -108,8 +108,11 @@ impl Repository {
         let files = TargetFiles::new(target, Arc::clone(&machine.clock))?;
         files.check_mounted().await?;
         if files.get(DESCRIPTION).await?.is_none() {
-            if files.get(OWNER).await?.is_some() {
-                return Err(RecoveryError::Damaged { name: DESCRIPTION.to_owned(), reason: "is missing" });
+            // A new repository would take the files of the old one for damaged or unused, and delete them.
+            if files.is_used().await? {
+                let reason =
+                    "is missing, but others exist; mount all disks, restore that file, or use a new target";
+                return Err(RecoveryError::Damaged { name: DESCRIPTION.to_owned(), reason });
             }
             let mut salt = [0; 16];
             machine.entropy.fill(&mut salt);
@@ -245,7 +248,13 @@ impl Repository {
             };
             if is_slice(&own_name) { transfer::decode(plain) } else { transfer::decompress(plain) }
         };
-        self.threads.run(decode).await?.ok_or_else(|| damaged(name))
+        let document = self.threads.run(decode).await?;
+        if document.is_none() {
+            // A file of another repository is not damaged, and must not be deleted as such.
+            self.files.check_single().await?;
+            self.files.check_copies(name).await?;
+        }
+        document.ok_or_else(|| damaged(name))
     }
 
     async fn fetch(&self, name: &str) -> Result<Bytes, RecoveryError> {

@@ -184,6 +184,18 @@ impl TargetFiles {
         }
     }
 
+    /// Renames a file of a folder if it exists.
+    pub(super) async fn rename(&self, name: &str, new_name: &str) -> Result<(), Error> {
+        let Self::Folder(root, threads) = self else {
+            return Err(Error::internal("rename in a bucket", name));
+        };
+        let new = root.join(new_name);
+        on_disk(threads, ("rename", root.join(name)), move |path| {
+            if_present(RealDisk.rename(path, &new)).map(drop)
+        })
+        .await
+    }
+
     /// Makes the deletions in a folder durable.
     pub(super) async fn sync(&self, folder: &str) -> Result<(), Error> {
         match self {

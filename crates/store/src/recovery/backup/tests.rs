@@ -140,6 +140,29 @@ async fn the_format_of_a_target_is_raised_and_a_higher_one_is_refused() {
 }
 
 #[tokio::test]
+async fn no_repository_is_created_among_the_files_of_another() {
+    let id = crate::base::BlobId::from_bytes([0xab; 16]);
+    let own = [
+        "owner",
+        "backups/20270104T120000-000Z",
+        &format!("digests/{id}"),
+        &format!("pages/{id}"),
+        &format!("packs/{id}"),
+        &format!("parts/ab/{id}-0-1"),
+    ];
+    let foreign = ["notes.txt", "backups/1999.tar.Z", "pages/index.html", "parts/list.csv", "parts/01/a"];
+    for name in own.iter().chain(&foreign) {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, "content").unwrap();
+        let is_refused = matches!(open(&folder, None).await, Err(RecoveryError::Damaged { .. }));
+        assert_eq!(is_refused, own.contains(name), "{name}");
+        assert_eq!(folder.path().join("holdall-backup.json").exists(), !is_refused, "{name}");
+    }
+}
+
+#[tokio::test]
 async fn a_second_deployment_must_take_a_target_over() {
     let folder = tempfile::tempdir().unwrap();
     let repository = open(&folder, None).await.unwrap();

@@ -115,6 +115,12 @@ impl Repository {
         let mut removed = Vec::new();
         for id in self.backup_ids().await? {
             if let Err(RecoveryError::Damaged { name, .. }) = self.manifest(Some(&id)).await {
+                if self.files.is_pooled().await? {
+                    return refuse(format!(
+                        "{name} is damaged, or belongs to a repository whose other disks are not in the pool. If all are mounted, \
+                         remove it with `holdall backup delete --id {id}`"
+                    ));
+                }
                 self.files.delete(&name).await?;
                 removed.push(name);
             }
