@@ -188,7 +188,11 @@ def forgotten_branch(_: None) -> None:
                     true(lost in command(beside, *backup), "the backup with another disk at that mount point")
             with pooled():
                 command(beside, "backup", "remove", folder / "pool/backups", "--yes")
-                true("does not know" in command(beside, *backup), "the first backup of a new plan")
+                before = set(os.listdir(folder / "pool/backups/backups"))
+                # Only an operator who was asked can confirm the disks.
+                for options in (("--take-over", "--keep-last", "1"), ()):
+                    true("does not know which disks" in command(beside, *backup, *options), f"a new plan, with {options}")
+                true(before < set(os.listdir(folder / "pool/backups/backups")), "a backup was deleted")
                 for words in ((*backup, "--take-over"), backup):
                     true("is complete" in command(beside, *words), str(words))
         finally:
@@ -196,34 +200,41 @@ def forgotten_branch(_: None) -> None:
             beside.kill()
 
 
-@check("a server that sees no branches misses a disk of its backups")
+@check("a server that sees no branches misses a disk of its backups, and deletes nothing after a write to a new branch")
 def hidden_branches(_: None) -> None:
     if not shutil.which("mergerfs"):
         raise checks.Skipped("needs mergerfs")
     with disks("a", "b") as folder, disk(folder, "a"):
+        (folder / "b").mkdir()
         server = holdall.Server(holdall.binary(), [str(folder / "data")], str(folder / "log"))
         server.wrapper = ["unshare", "--mount", "sh", "-ec", 'mount -t tmpfs tmpfs "$0/a"; mount -t tmpfs tmpfs "$0/b"; exec "$@"', str(folder)]
-        for state, words in ((disk(folder, "b"), "is complete"), (contextlib.nullcontext(), f"lacks the disk that it had at {folder}/b"),
-                             (disk(folder, "b"), "is complete")):
-            with state, mounted_at(folder / "pool", "mergerfs", "-o", "minfreespace=1M", f"{folder}/a:{folder}/b"):
-                for name in filter(lambda name: (folder / name).is_mount(), "ab"):
-                    (folder / name / "backups").mkdir(exist_ok=True)
+
+        def backup(order: str, words: str, *options: str) -> None:
+            branches = ":".join(str(folder / name) for name in order)
+            with mounted_at(folder / "pool", "mergerfs", "-o", "category.create=ff,minfreespace=1M", branches):
                 try:
                     server.start()
-                    answer = command(server, "backup", "create", folder / "pool/backups")
+                    answer = command(server, "backup", "create", folder / "pool/backups", "--keep-last", "1", *options)
                     true(words in answer, answer)
                 finally:
                     server.kill()
 
+        backup("ab", "is complete")
+        first = sorted(folder.glob("a/backups/**/*"))
+        backup("ba", "may be a bare mount point")
+        equal(sorted(folder.glob("a/backups/**/*")), first, "the files of the first backup")
+        with disk(folder, "b"):
+            backup("ba", f"lacks the disk that it had at {folder}/b")
+            backup("ab", "is complete", "--take-over")
 
-@check("without extended attributes, a backup is missed if its disk is, but not if it was deleted")
+
+@check("a backup that vanishes from a pool is missed, but not one that was deleted, and a full pool gets its space back")
 def vanished_backup(_: None) -> None:
     if not shutil.which("mergerfs"):
         raise checks.Skipped("needs mergerfs")
-    with disks("a", "b") as folder, disk(folder, "a"), disk(folder, "b"):
-        def pooled(*names: str) -> contextlib.AbstractContextManager[None]:
-            options = "category.create=ff,minfreespace=1M,xattr=nosys"
-            return mounted_at(folder / "pool", "mergerfs", "-o", options, ":".join(str(folder / name) for name in names))
+    with disks("a") as folder, disk(folder, "a"):
+        def pooled(options: str) -> contextlib.AbstractContextManager[None]:
+            return mounted_at(folder / "pool", "mergerfs", "-o", options, folder / "a")
 
         def backup(words: str, *options: str) -> None:
             answer = command(server, "backup", "create", target, *options)
@@ -232,20 +243,28 @@ def vanished_backup(_: None) -> None:
         server, target = holdall.Server(holdall.binary(), [str(folder / "data")], str(folder / "log")), folder / "pool/backups"
         try:
             server.start()
-            for order in ("ab", "ba", "ab"):
-                with pooled(*order):
-                    backup("is complete")
-            (second,) = os.listdir(folder / "b/backups/backups")
-            with pooled("a"):
-                backup(f"{second} has vanished")
-                backup("is complete", "--take-over")
-            with pooled("a", "b"):
-                backup(f"{second} has appeared")
-                backup("is complete", "--take-over")
-                command(server, "backup", "delete", target, "--id", second, "--yes")
+            with pooled("minfreespace=1M"):
                 for _turn in range(2):
                     backup("is complete")
-            equal(os.listdir(folder / "b/backups/backups"), [], "the manifests and tombstones on the second disk")
+                first = min(folder.glob("a/backups/backups/*"))
+                first.rename(folder / "a/aside")
+                backup(f"{first.name} has vanished")
+                backup("is complete", "--take-over")
+                (folder / "a/aside").rename(first)
+                backup(f"{first.name} has appeared")
+                backup("is complete", "--take-over")
+            pages = set(folder.glob("a/backups/pages/*"))
+            with pooled("minfreespace=1G"):
+                true("Deleted 1" in command(server, "backup", "delete", target, "--id", first.name, "--yes"), "the deletion")
+                backup("No space left")
+            true(set(folder.glob("a/backups/pages/*")) < pages, "no file of the deleted backup was collected")
+            with pooled("minfreespace=1M"):
+                for _turn in range(2):
+                    backup("is complete")
+            equal(list(folder.glob("a/backups/backups/*.deleted")), [], "the tombstones")
+            with pooled("minfreespace=1M,xattr=nosys"):
+                backup("lacks the disk")
+                backup("the pool hides its disks", "--take-over")
         finally:
             server.kill()
 

@@ -54,6 +54,8 @@ pub struct BackupPlan {
     pub disks: Vec<(String, Option<FileSystemId>)>,
     /// The ids of the backups that a folder on a pool had, in order. It is empty for other targets.
     pub pooled: Vec<String>,
+    /// The reason why that pool may lack a disk. Nothing is deleted there until an operator has confirmed that it does not.
+    pub unconfirmed: Option<String>,
 }
 
 /// The times of the backups in one repository. The archive keeps the content that they reference.
@@ -82,9 +84,9 @@ impl Record for BackupPlan {
 
     fn added_since(format: u8) -> usize {
         match format {
-            ..2 => 13,
-            2 => 5,
-            3 => 3,
+            ..2 => 14,
+            2 => 6,
+            3 => 4,
             _ => 0,
         }
     }

@@ -48,13 +48,9 @@ impl Backups<'_> {
         let machine = self.store.machine();
         let files = TargetFiles::new(target, self.store.machine().clock)?;
         files.check_single().await?;
-        match known {
-            _ if takes_over => {}
-            Some(plan) => {
-                files.check_pool(plan).await?;
-                files.check_backups(plan).await?;
-            }
-            None => files.check_unused_pool().await?,
+        if let Some(plan) = known.filter(|_| !takes_over) {
+            files.check_pool(plan).await?;
+            files.check_backups(plan).await?;
         }
         let repository = match Repository::open(target, &machine).await {
             Err(RecoveryError::Unknown(missing)) if known.is_some() && !takes_over => {

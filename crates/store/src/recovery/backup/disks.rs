@@ -24,6 +24,9 @@ use crate::sys::disk::pool_mounts;
 /// End of the name that a deleted manifest on a pool keeps until the plan no longer lists it.
 const TOMBSTONE: &str = ".deleted";
 
+const CONFIRM: &str =
+    "check that all disks of the pool are mounted, and then run `holdall backup create` with --take-over";
+
 impl TargetFiles {
     /// Returns whether the target is a folder on a pool.
     pub(super) async fn is_pooled(&self) -> Result<bool, Error> {
@@ -46,13 +49,17 @@ impl TargetFiles {
         }
     }
 
-    /// Deletes the tombstones that a stored plan no longer needs.
-    pub(super) async fn delete_tombstones(&self, plan: &BackupPlan) -> Result<(), Error> {
+    /// Returns the ids of the backups that have a tombstone.
+    pub(super) async fn tombstones(&self) -> Result<Vec<String>, Error> {
         let names = if self.is_pooled().await? { self.list(MANIFESTS).await? } else { Vec::new() };
-        for id in names.iter().filter_map(|name| name.strip_suffix(TOMBSTONE)) {
-            if is_backup_id(id) && !plan.pooled.iter().any(|known| known == id) {
-                self.delete(&format!("{MANIFESTS}/{id}{TOMBSTONE}")).await?;
-            }
+        let ids = names.iter().filter_map(|name| name.strip_suffix(TOMBSTONE));
+        Ok(ids.filter(|id| is_backup_id(id)).map(str::to_owned).collect())
+    }
+
+    /// Deletes the tombstones that a stored plan no longer needs. Their garbage must have been collected.
+    pub(super) async fn delete_tombstones(&self, plan: &BackupPlan) -> Result<(), Error> {
+        for id in self.tombstones().await?.iter().filter(|id| !plan.pooled.contains(id)) {
+            self.delete(&format!("{MANIFESTS}/{id}{TOMBSTONE}")).await?;
         }
         Ok(())
     }
@@ -88,10 +95,10 @@ impl TargetFiles {
     pub(super) async fn disks(&self) -> Result<Vec<(String, Option<FileSystemId>)>, Error> {
         let Self::Folder(root, threads) = self else { return Ok(Vec::new()) };
         let (root, identified) =
-            (root.clone(), |place: String| (place.clone(), FileSystemId::of(Path::new(&place))));
+            (root.clone(), |mount: String| (mount.clone(), FileSystemId::of(Path::new(&mount))));
         let find = move || {
             let unseen = branch_copies(&root).into_iter().filter(|copy| !Path::new(copy).exists());
-            pool_mounts(&root).into_iter().chain(unseen).map(identified).collect()
+            pool_mounts(&root).into_iter().map(identified).chain(unseen.map(|copy| (copy, None))).collect()
         };
         threads.run(find).await
     }
@@ -108,16 +115,25 @@ impl TargetFiles {
         })
     }
 
-    /// Refuses a folder on a pool that already has files of backups, for a server that does not know its disks.
-    pub(super) async fn check_unused_pool(&self) -> Result<(), RecoveryError> {
-        let Self::Folder(root, _) = self else { return Ok(()) };
-        match self.is_pooled().await? && self.is_used().await? {
-            true => refuse(format!(
-                "{} has backups on a pool whose disks this server does not know. Check that all are mounted, and add --take-over",
-                root.display()
-            )),
-            false => Ok(()),
+    /// Records the disks of a pool after a backup, and suspends deletions if the server cannot tell that they are mounted.
+    pub(super) async fn record_disks(&self, plan: &mut BackupPlan) -> Result<(), Error> {
+        let disks = self.disks().await?;
+        let mut unseen = disks.iter().filter(|disk| disk.1.is_none() && !plan.disks.contains(disk));
+        if disks.is_empty() && self.is_pooled().await? {
+            plan.unconfirmed =
+                Some(format!("the pool hides its disks; mount it without xattr=nosys, {CONFIRM}"));
+        } else if let Some((branch, _)) = unseen.next().filter(|_| !plan.pooled.is_empty()) {
+            plan.unconfirmed =
+                Some(format!("{branch} is on a new branch, which may be a bare mount point; {CONFIRM}"));
         }
+        plan.disks = disks;
+        Ok(())
+    }
+
+    /// Returns the reason why a new plan must not delete in a pool: it has backups, and an unmounted disk could have later ones.
+    pub(super) async fn doubt_about_earlier_backups(&self) -> Result<Option<String>, Error> {
+        let is_inherited = self.is_pooled().await? && self.is_used().await?;
+        Ok(is_inherited.then(|| format!("this server does not know which disks the pool had; {CONFIRM}")))
     }
 
     /// Refuses a folder in which a pool merges two repositories. One of them was created while the disks of the other were not mounted.

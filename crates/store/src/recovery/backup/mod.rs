@@ -92,6 +92,8 @@ impl Backups<'_> {
                 "there are {PLANS_MAX} targets already; remove one with `holdall backup remove`"
             ));
         }
+        let files = TargetFiles::new(target, self.store.machine().clock)?;
+        let doubt = if is_known { None } else { files.doubt_about_earlier_backups().await? };
         let repository = self.claim_target(target, known, options.takes_over).await;
         if let (Err(_), Some(plan)) = (&repository, known) {
             self.record_broken_target(plan).await?;
@@ -99,11 +101,13 @@ impl Backups<'_> {
         let repository = repository?;
         let had_archived = (!is_known || options.takes_over)
             && repository.newest_sound_manifest().await?.origin.includes_archived;
-        let (sealed, disks, now) =
-            (self.seal(target)?, repository.files.disks().await?, self.store.clock.now());
-        let pooled = repository.files.pooled_backups().await?;
+        let (sealed, now) = (self.seal(target)?, self.store.clock.now());
+        let pool = (files.disks().await?, files.pooled_backups().await?, doubt);
         let change = |old: Option<BackupPlan>| {
-            let old = old.unwrap_or_else(|| BackupPlan { created: now, ..BackupPlan::default() });
+            let mut old = old.unwrap_or_else(|| BackupPlan { created: now, ..BackupPlan::default() });
+            if !is_known || options.takes_over {
+                (old.disks, old.pooled, old.unconfirmed) = pool.clone();
+            }
             Some(BackupPlan {
                 name: name.clone(),
                 target: sealed.clone(),
@@ -116,8 +120,6 @@ impl Backups<'_> {
                 requested: Some(now),
                 repository: repository.salt.clone(),
                 locks: old.locks.filter(|_| old.repository == repository.salt),
-                disks: disks.clone(),
-                pooled: pooled.clone(),
                 failure: None,
                 ..old
             })
@@ -152,22 +154,22 @@ impl Backups<'_> {
             None => tracing::info!(target = plan.name, "a backup is complete"),
         }
         let record = |now: Option<BackupPlan>| {
-            let (now, BackupPlan { last, failure, omission, locks, verified, hazard, disks, pooled, .. }) =
-                (now?, after.clone());
+            let (mut now, after) = (now?, after.clone());
             // A request that came during the backup wants a later moment.
-            let requested = now.requested.filter(|requested| Some(*requested) != plan.requested);
-            let begins_branch = now.begins_branch && (after.begins_branch || !plan.begins_branch);
+            now.requested.take_if(|requested| Some(*requested) == plan.requested);
+            now.begins_branch &= after.begins_branch || !plan.begins_branch;
+            let BackupPlan { last, failure, omission, locks, verified, hazard, .. } = after;
+            let BackupPlan { disks, pooled, unconfirmed, .. } = after;
             Some(BackupPlan {
-                requested,
                 last,
                 failure,
                 omission,
-                begins_branch,
                 locks,
                 verified,
                 hazard,
                 disks,
                 pooled,
+                unconfirmed,
                 ..now
             })
         };
@@ -177,9 +179,11 @@ impl Backups<'_> {
     /// Does the steps of a backup, and writes their results into the plan.
     async fn attempt<P: Throttle>(self, plan: &mut BackupPlan, throttle: &P) -> Result<(), RecoveryError> {
         let (repository, origin) = self.admit(plan).await?;
-        repository.files.delete_tombstones(plan).await?;
         // This makes room in a full target. Its failure must not prevent a backup.
-        let collected = repository.collect_garbage(self.store).await;
+        let collected = repository.collect_garbage(plan, self.store).await;
+        if collected.is_ok() {
+            repository.files.delete_tombstones(plan).await?;
+        }
         repository.raise_format().await?;
         repository.remove_known_damage().await?;
         let manifest = match (self.create(&repository, origin, throttle).await, collected) {
@@ -205,10 +209,16 @@ impl Backups<'_> {
         }
         // A disk can leave the pool during a backup.
         repository.files.check_backups(plan).await?;
-        (plan.hazard, plan.disks) =
-            (self.hazard_of(&repository.files).await?, repository.files.disks().await?);
+        repository.files.record_disks(plan).await?;
+        plan.hazard = self.hazard_of(&repository.files).await?;
         (plan.omission, plan.last) =
             (self.describe_omission(&manifest).await?, Some(manifest.summary.clone()));
+        if let Some(reason) = plan.unconfirmed.clone() {
+            add_omission(
+                plan,
+                format!("the backup was written, but no old one is deleted, because {reason}"),
+            );
+        }
         let pruned = repository.prune(plan, self.store).await;
         plan.pooled = repository.files.pooled_backups().await?;
         match repository.extend_locks(&manifest.summary.id, plan.locks).await {
@@ -221,12 +231,7 @@ impl Backups<'_> {
                 let unlocked = format!(
                     "the backup was written, but its object locks were not extended, which needs s3:ListBucketVersions and s3:PutObjectRetention: {error}"
                 );
-                plan.omission = plan
-                    .omission
-                    .take()
-                    .into_iter()
-                    .chain([unlocked])
-                    .reduce(|one, other| format!("{one}; {other}"));
+                add_omission(plan, unlocked);
             }
         }
         let oldest = pruned.map_err(|error| format!("old backups were not deleted: {error}"))?;
@@ -281,6 +286,11 @@ impl Backups<'_> {
         target
             .map_or_else(|| refuse("its keys were sealed with another master key; run the command again"), Ok)
     }
+}
+
+fn add_omission(plan: &mut BackupPlan, omission: String) {
+    plan.omission =
+        plan.omission.take().into_iter().chain([omission]).reduce(|one, other| format!("{one}; {other}"));
 }
 
 #[cfg(test)]

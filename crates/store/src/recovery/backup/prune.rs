@@ -27,6 +27,7 @@ use crate::meta::records::BackupPlan;
 use crate::recovery::RecoveryError;
 use crate::recovery::backup::catalog::BackupManifest;
 use crate::recovery::backup::repository::Repository;
+use crate::recovery::refuse;
 use crate::store::Error;
 use crate::store::Store;
 use crate::sys::failpoint::failpoint;
@@ -45,9 +46,12 @@ struct UsedFiles {
 
 impl Repository {
     /// Deletes the backups that a plan does not keep, and then unused files. Returns the earliest time of the others, or 0 if their
-    /// dates are out of order.
+    /// dates are out of order, or if deletions are suspended.
     /// No backup may be running.
     pub(super) async fn prune(&self, plan: &BackupPlan, store: &Store) -> Result<Timestamp, RecoveryError> {
+        if plan.unconfirmed.is_some() {
+            return Ok(Timestamp::default());
+        }
         let mut ids = self.backup_ids().await?;
         let is_in_order = !ids.iter().any(|id| is_out_of_order(id));
         if plan.keep.is_none() && plan.periods == [0; 4] {
@@ -69,7 +73,7 @@ impl Repository {
         old.append(&mut unreadable);
         self.delete_backups(&old).await?;
         failpoint!("store::backup::before_unlink");
-        self.collect_garbage(store).await?;
+        self.collect_garbage(plan, store).await?;
         Ok(kept
             .into_iter()
             .map(|at| backups[at].summary.time)
@@ -83,8 +87,8 @@ impl Repository {
         if ids.is_empty() {
             return Ok(());
         }
-        // A full target may take the marker only afterwards.
-        let marked = self.note_garbage().await;
+        // A full target may take the marker only afterwards. On a pool, the tombstones replace it.
+        let marked = if self.files.is_pooled().await? { Ok(()) } else { self.note_garbage().await };
         for id in ids {
             self.files.delete_manifest(id).await?;
         }
@@ -98,8 +102,15 @@ impl Repository {
     }
 
     /// Deletes the files that no backup needs, if there may be any. No backup may be running, and none may be damaged.
-    pub(super) async fn collect_garbage(&self, store: &Store) -> Result<(), RecoveryError> {
-        if !self.files.has(GARBAGE).await? {
+    pub(super) async fn collect_garbage(
+        &self,
+        plan: &BackupPlan,
+        store: &Store,
+    ) -> Result<(), RecoveryError> {
+        if let Some(reason) = &plan.unconfirmed {
+            return refuse(reason);
+        }
+        if !self.files.has(GARBAGE).await? && self.files.tombstones().await?.is_empty() {
             return Ok(());
         }
         let mut used = UsedFiles::default();

@@ -174,7 +174,9 @@ impl Repository {
 
     /// Records that a deployment writes the backups. Two deployments would delete each other's files.
     pub(super) async fn claim(&self, deployment: &str, takes_over: bool) -> Result<(), RecoveryError> {
-        if takes_over || self.files.get(OWNER).await?.is_none() {
+        // A full target cannot take the file again.
+        if self.files.get(OWNER).await?.is_none() || takes_over && self.check_owner(deployment).await.is_err()
+        {
             self.put(OWNER, deployment.to_owned()).await?;
         }
         self.check_owner(deployment).await
