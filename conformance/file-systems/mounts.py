@@ -189,11 +189,10 @@ def forgotten_branch(_: None) -> None:
             with pooled():
                 command(beside, "backup", "remove", folder / "pool/backups", "--yes")
                 before = set(os.listdir(folder / "pool/backups/backups"))
-                # Only an operator who was asked can confirm the disks.
-                for options in (("--take-over", "--keep-last", "1"), ()):
+                for options in (("--take-over", "--keep-last", "1"), ("--take-over",), ()):
                     true("does not know which disks" in command(beside, *backup, *options), f"a new plan, with {options}")
                 true(before < set(os.listdir(folder / "pool/backups/backups")), "a backup was deleted")
-                for words in ((*backup, "--take-over"), backup):
+                for words in ((*backup, "--confirm-disks"), backup):
                     true("is complete" in command(beside, *words), str(words))
         finally:
             on_pool.kill()
@@ -225,7 +224,7 @@ def hidden_branches(_: None) -> None:
         equal(sorted(folder.glob("a/backups/**/*")), first, "the files of the first backup")
         with disk(folder, "b"):
             backup("ba", f"lacks the disk that it had at {folder}/b")
-            backup("ab", "is complete", "--take-over")
+            backup("ab", "is complete", "--confirm-disks")
 
 
 @check("a backup that vanishes from a pool is missed, but not one that was deleted, and a full pool gets its space back")
@@ -249,10 +248,10 @@ def vanished_backup(_: None) -> None:
                 first = min(folder.glob("a/backups/backups/*"))
                 first.rename(folder / "a/aside")
                 backup(f"{first.name} has vanished")
-                backup("is complete", "--take-over")
+                backup("is complete", "--confirm-disks")
                 (folder / "a/aside").rename(first)
                 backup(f"{first.name} has appeared")
-                backup("is complete", "--take-over")
+                backup("is complete", "--confirm-disks")
             pages = set(folder.glob("a/backups/pages/*"))
             with pooled("minfreespace=1G"):
                 true("Deleted 1" in command(server, "backup", "delete", target, "--id", first.name, "--yes"), "the deletion")
@@ -264,7 +263,7 @@ def vanished_backup(_: None) -> None:
             equal(list(folder.glob("a/backups/backups/*.deleted")), [], "the tombstones")
             with pooled("minfreespace=1M,xattr=nosys"):
                 backup("lacks the disk")
-                backup("the pool hides its disks", "--take-over")
+                backup("the pool hides its disks", "--confirm-disks")
         finally:
             server.kill()
 
@@ -286,11 +285,11 @@ def merged_repositories(_: None) -> None:
             server.start()
             for name in "ab":
                 with pooled(name):
-                    true("is complete" in backup("create", "--take-over", "--every", "1h"), f"the backup on {name}")
+                    true("is complete" in backup("create", "--take-over", "--confirm-disks", "--every", "1h"), f"the backup on {name}")
             files = sorted(folder.glob("?/backups/**/*"))
             for order in ("ab", "ba"):
                 with pooled(*order):
-                    for words in (("create", "--keep-last", "1"), ("create", "--take-over"), ("list",)):
+                    for words in (("create", "--keep-last", "1"), ("create", "--confirm-disks"), ("list",)):
                         answer = backup(*words)
                         true("merges several repositories" in answer, f"{words}: {answer}")
                     # The newest backup can be read if its disk comes first.

@@ -106,6 +106,9 @@ enum BackupCommand {
         /// Continue the backups of another deployment or of a later state, which this one replaces; or begin on a new disk at a known path
         #[arg(long)]
         take_over: bool,
+        /// Confirm that the mergerfs pool of the target has all its disks, so that old backups may be deleted there
+        #[arg(long)]
+        confirm_disks: bool,
         /// Also save the content of archived objects, in this and all later backups to the target
         #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
         include_archived: Option<bool>,
@@ -245,22 +248,28 @@ pub(super) fn run(args: &BackupArgs) -> anyhow::Result<()> {
         AdminClient::new(&args.remote)
     };
     match &args.command {
-        BackupCommand::Create { target, every, keep, periods, no_read_back, take_over, include_archived } => {
+        BackupCommand::Create {
+            target,
+            every,
+            keep,
+            periods,
+            no_read_back,
+            take_over,
+            confirm_disks,
+            include_archived,
+        } => {
             let PeriodArgs { hourly, daily, weekly, monthly } = *periods;
-            let (target, every) = (args.target(target)?, every.clone());
-            create(
-                &mut remote()?,
-                &args.remote,
-                &NewBackup {
-                    target,
-                    every,
-                    keep: *keep,
-                    keep_periods: KeptPeriods { hourly, daily, weekly, monthly },
-                    skip_read_back: *no_read_back,
-                    take_over: *take_over,
-                    include_archived: *include_archived,
-                },
-            )
+            let request = NewBackup {
+                target: args.target(target)?,
+                every: every.clone(),
+                keep: *keep,
+                keep_periods: KeptPeriods { hourly, daily, weekly, monthly },
+                skip_read_back: *no_read_back,
+                take_over: *take_over,
+                confirm_disks: *confirm_disks,
+                include_archived: *include_archived,
+            };
+            create(&mut remote()?, &args.remote, &request)
         }
         BackupCommand::List { target: None } => {
             let list: BackupPlanList = remote()?.get("/admin/v1/backups")?;

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::stream;
 
+use super::BackupOptions;
 use super::Backups;
 use super::catalog::BackupManifest;
 use super::catalog::BackupOrigin;
@@ -41,14 +42,14 @@ impl Backups<'_> {
         self,
         target: &BackupTarget,
         known: Option<&BackupPlan>,
-        takes_over: bool,
+        BackupOptions { takes_over, confirms_disks, .. }: BackupOptions,
     ) -> Result<Repository, RecoveryError> {
         self.check_outside(target).await?;
         self.check_writable(target).await?;
         let machine = self.store.machine();
         let files = TargetFiles::new(target, self.store.machine().clock)?;
         files.check_single().await?;
-        if let Some(plan) = known.filter(|_| !takes_over) {
+        if let Some(plan) = known.filter(|_| !confirms_disks) {
             files.check_pool(plan).await?;
             files.check_backups(plan).await?;
         }

@@ -25,7 +25,7 @@ use crate::sys::disk::pool_mounts;
 const TOMBSTONE: &str = ".deleted";
 
 const CONFIRM: &str =
-    "check that all disks of the pool are mounted, and then run `holdall backup create` with --take-over";
+    "check that all disks of the pool are mounted, and then run `holdall backup create` with --confirm-disks";
 
 impl TargetFiles {
     /// Returns whether the target is a folder on a pool.
@@ -84,7 +84,7 @@ impl TargetFiles {
             (None, None) => return Ok(()),
         };
         refuse(format!(
-            "{}: {change} its pool; mount all disks, and then the pool. If that changes nothing, add --take-over, and verify the \
+            "{}: {change} its pool; mount all disks, and then the pool. If that changes nothing, add --confirm-disks, and verify the \
              older backups",
             plan.name
         ))
@@ -109,7 +109,7 @@ impl TargetFiles {
         plan.disks.iter().find(|disk| !disks.contains(disk)).map_or(Ok(()), |(lost, _)| {
             refuse(format!(
                 "{}: its pool lacks the disk that it had at {lost}; mount that disk, and then the pool. If it has left the pool \
-                 for good, add --take-over, and verify the older backups",
+                 for good, add --confirm-disks, and verify the older backups",
                 plan.name
             ))
         })
@@ -147,15 +147,18 @@ impl TargetFiles {
         let Self::Folder(root, threads) = self else { return Ok(()) };
         let (folder, file) = (root.clone(), root.join(name));
         let find = move || conflicting_copies(&file).map(|copies| (copies, branch_copies(&folder)));
-        threads.run(find).await?.map_or(Ok(()), |(files, folders)| {
-            refuse(format!(
-                "{} merges several repositories: its pool has {}. The folder is at {}. Rename it on every disk that was not mounted \
-                 when the newer repository began, which makes the older one a target of its own. If those files are only duplicates, \
-                 keep one of them",
-                root.display(),
-                files.join(" and "),
-                folders.join(", ")
-            ))
+        let Some((files, folders)) = threads.run(find).await? else { return Ok(()) };
+        let (root, files, folders) = (root.display(), files.join(" and "), folders.join(", "));
+        refuse(match name {
+            DESCRIPTION => format!(
+                "{root} merges several repositories: its pool has {files}. The folder is at {folders}. Rename it on every disk that was \
+                 not mounted when the newer repository began, which makes the older one a target of its own. If those files are \
+                 equal, keep one of them"
+            ),
+            _ => format!(
+                "{root}: its pool has both {files}. Keep one of them, unless you have separated two repositories there; in that \
+                 case, rename the older one on its other disks too. The folder is at {folders}"
+            ),
         })
     }
 }

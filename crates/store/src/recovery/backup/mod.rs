@@ -67,6 +67,8 @@ pub struct BackupOptions {
     pub includes_archived: Option<bool>,
     /// `true` if the target may have backups of another deployment or of a later state, or may have lost all.
     pub takes_over: bool,
+    /// `true` if the operator has checked that the pool of the target has all the disks that it should have.
+    pub confirms_disks: bool,
 }
 
 impl Backups<'_> {
@@ -93,8 +95,11 @@ impl Backups<'_> {
             ));
         }
         let files = TargetFiles::new(target, self.store.machine().clock)?;
-        let doubt = if is_known { None } else { files.doubt_about_earlier_backups().await? };
-        let repository = self.claim_target(target, known, options.takes_over).await;
+        // An interrupted take-over leaves a plan that has not examined its target.
+        let is_new = known.is_none_or(|plan| plan.repository.is_empty() && plan.last.is_none());
+        let doubt =
+            if is_new && !options.confirms_disks { files.doubt_about_earlier_backups().await? } else { None };
+        let repository = self.claim_target(target, known, options).await;
         if let (Err(_), Some(plan)) = (&repository, known) {
             self.record_broken_target(plan).await?;
         }
@@ -105,7 +110,7 @@ impl Backups<'_> {
         let pool = (files.disks().await?, files.pooled_backups().await?, doubt);
         let change = |old: Option<BackupPlan>| {
             let mut old = old.unwrap_or_else(|| BackupPlan { created: now, ..BackupPlan::default() });
-            if !is_known || options.takes_over {
+            if is_new || options.confirms_disks {
                 (old.disks, old.pooled, old.unconfirmed) = pool.clone();
             }
             Some(BackupPlan {
@@ -158,20 +163,12 @@ impl Backups<'_> {
             // A request that came during the backup wants a later moment.
             now.requested.take_if(|requested| Some(*requested) == plan.requested);
             now.begins_branch &= after.begins_branch || !plan.begins_branch;
-            let BackupPlan { last, failure, omission, locks, verified, hazard, .. } = after;
-            let BackupPlan { disks, pooled, unconfirmed, .. } = after;
-            Some(BackupPlan {
-                last,
-                failure,
-                omission,
-                locks,
-                verified,
-                hazard,
-                disks,
-                pooled,
-                unconfirmed,
-                ..now
-            })
+            // The operator may have confirmed the disks meanwhile.
+            if after.unconfirmed != plan.unconfirmed {
+                now.unconfirmed = after.unconfirmed;
+            }
+            let BackupPlan { last, failure, omission, locks, verified, hazard, disks, pooled, .. } = after;
+            Some(BackupPlan { last, failure, omission, locks, verified, hazard, disks, pooled, ..now })
         };
         self.change(&plan.name, record).await.map(drop)
     }

@@ -45,6 +45,7 @@ impl RecoveryRequest<'_> {
             keep_periods,
             skip_read_back,
             take_over,
+            confirm_disks,
             include_archived,
         } = body::parse(&self.request.body)?;
         let interval = |text: String| {
@@ -69,6 +70,7 @@ impl RecoveryRequest<'_> {
             periods: keep_periods.counts(),
             reads_back: !skip_read_back,
             takes_over: take_over,
+            confirms_disks: confirm_disks,
             includes_archived: include_archived,
         };
         let plan = self.store.backups().request(&target, options).await?;

@@ -200,6 +200,8 @@ pub struct NewBackup {
     pub skip_read_back: bool,
     #[serde(default)]
     pub take_over: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub confirm_disks: bool,
     /// Null changes nothing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub include_archived: Option<bool>,
