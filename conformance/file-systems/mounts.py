@@ -65,6 +65,11 @@ def disk(folder: pathlib.Path, name: str, target: str | None = None) -> contextl
     return mounted_at(folder / (target or name), "mount", "-o", "loop", folder / f"{name}.img")
 
 
+def without_branches(folder: pathlib.Path) -> list[str]:
+    """Returns a wrapper that hides the disks a and b from a server, as a container does."""
+    return ["unshare", "--mount", "sh", "-ec", 'mount -t tmpfs tmpfs "$0/a"; mount -t tmpfs tmpfs "$0/b"; exec "$@"', str(folder)]
+
+
 def command(server: holdall.Server, *words: object) -> str:
     """Returns the output of a command of the operator."""
     settings = holdall.environment() | {"HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{server.admin_port}"}
@@ -106,7 +111,8 @@ def round_trip(mount: pathlib.Path) -> str:
 @check("mergerfs stores objects of each size, with a warning")
 def pool(_: None) -> None:
     with mounted("mergerfs", "-o", "minfreespace=1M") as mount:
-        true("is on FUSE" in round_trip(mount), "there is no warning")
+        output = round_trip(mount)
+        true(output.startswith("Healthy") and "is on FUSE" in output, output)
 
 
 @check("a pool with an unmounted disk is refused before anything is written")
@@ -132,6 +138,96 @@ def partial_pool(_: None) -> None:
             # A container sees no branches, but misses the directories of the absent disk.
             shutil.rmtree(volume / "blobs/07")
             true("1 of the directories blobs/00 to blobs/ff" in refusal(server), server.last_words())
+
+
+class SpreadVolume:
+    """A server that sees no branches, with a volume on a pool of the disks a and b."""
+
+    def __init__(self, folder: pathlib.Path) -> None:
+        self.folder, self.objects = folder, dict[str, bytes]()
+        self.server = holdall.Server(holdall.binary(), [str(folder / "pool/data")], str(folder / "log"))
+        self.server.wrapper = without_branches(folder)
+
+    @contextlib.contextmanager
+    def pooled(self, order: str) -> Iterator[None]:
+        """Mounts the pool. It puts new files on the first branch."""
+        branches = ":".join(str(self.folder / name) for name in order)
+        with mounted_at(self.folder / "pool", "mergerfs", "-o", "category.create=ff,minfreespace=1M", branches):
+            try:
+                yield
+            finally:
+                self.server.kill()
+
+    def put(self, count: int) -> int:
+        """Tries to store objects with part files, and returns the number that were acknowledged."""
+        client, before = Client(self.server.port, holdall.ACCESS_KEY, holdall.SECRET_KEY), len(self.objects)
+        client.request("PUT", "/files")
+        for number in range(before, before + count):
+            content = os.urandom(200_000)
+            if client.request("PUT", f"/files/{number}", None, content)[0] != 200:
+                break
+            self.objects[f"/files/{number}"] = content
+        return len(self.objects) - before
+
+    def compare(self) -> None:
+        client = Client(self.server.port, holdall.ACCESS_KEY, holdall.SECRET_KEY)
+        for path, content in self.objects.items():
+            true(client.request("GET", path)[2] == content, f"{path} differs")
+
+
+@check("a server that sees no branches misses a disk of its volume, and one that is mounted over its files")
+def hidden_branches_of_volume(_: None) -> None:
+    if not shutil.which("mergerfs"):
+        raise checks.Skipped("needs mergerfs")
+    with disks("a", "b") as folder, disk(folder, "a"):
+        volume, lost = SpreadVolume(folder), f"lacks the disk that it had at {folder}/b/data"
+        (folder / "b").mkdir()
+        for order in ("ab", "ba"):
+            with volume.pooled(order):
+                volume.server.start()
+                equal(volume.put(10), 10, "the uploads")
+        with disk(folder, "b"), volume.pooled("ba"):
+            true(lost in refusal(volume.server), volume.server.last_words())
+        with disk(folder, "b", "aside"):
+            shutil.move(folder / "b/data", folder / "aside")
+        # The directory of the volume alone does not make a bare mount point a disk.
+        (folder / "b/data").mkdir()
+        with volume.pooled("ba"):
+            true(lost in refusal(volume.server), volume.server.last_words())
+        equal(os.listdir(folder / "b/data"), [], "the files in the bare mount point")
+        with disk(folder, "b"), volume.pooled("ba"):
+            volume.server.start()
+            volume.compare()
+
+
+@check("a disk that leaves a pool under a running server stops its volume, until an operator confirms the disks")
+def disk_leaves_running_server(_: None) -> None:
+    if not shutil.which("mergerfs"):
+        raise checks.Skipped("needs mergerfs")
+    with disks("a", "b") as folder, disk(folder, "a"), contextlib.ExitStack() as second:
+        volume = SpreadVolume(folder)
+        second.enter_context(disk(folder, "b"))
+        with volume.pooled("ab"):
+            volume.server.start()
+        with volume.pooled("ba"):
+            volume.server.start()
+            equal(volume.put(10), 10, "the uploads")
+            second.close()
+            equal(volume.put(1), 0, "the uploads without the disk")
+        with disk(folder, "b"), volume.pooled("ba"):
+            true("may now hide files" in refusal(volume.server), volume.server.last_words())
+            (folder / "pool/data/confirm-disks").touch()
+            volume.server.start()
+            true(not (folder / "pool/data/confirm-disks").exists(), "the confirmation would apply again")
+            equal(volume.put(1), 1, "the uploads after the confirmation")
+            volume.compare()
+
+
+@check("a volume on a pool that hides its disks is not healthy")
+def unrecorded_pool(_: None) -> None:
+    with mounted("mergerfs", "-o", "minfreespace=1M,xattr=nosys") as mount:
+        output = round_trip(mount)
+        true(output.startswith("DEGRADED") and "disks cannot be recorded" in output, output)
 
 
 @check("neither a backup nor a new volume goes to a pool with an unmounted disk, and a backup there can share a disk")
@@ -179,6 +275,8 @@ def forgotten_branch(_: None) -> None:
                         for answer in (refusal(on_pool), command(beside, *backup)):
                             true(lost in answer, answer)
                 (folder / "b").rmdir()
+                true(lost in refusal(on_pool), "the start without the mount point")
+                (folder / "pool/data/confirm-disks").touch()
                 on_pool.start()
                 true(lost in command(beside, *backup), "the backup without the mount point")
                 on_pool.kill()
@@ -206,25 +304,49 @@ def hidden_branches(_: None) -> None:
     with disks("a", "b") as folder, disk(folder, "a"):
         (folder / "b").mkdir()
         server = holdall.Server(holdall.binary(), [str(folder / "data")], str(folder / "log"))
-        server.wrapper = ["unshare", "--mount", "sh", "-ec", 'mount -t tmpfs tmpfs "$0/a"; mount -t tmpfs tmpfs "$0/b"; exec "$@"', str(folder)]
+        server.wrapper = without_branches(folder)
 
-        def backup(order: str, words: str, *options: str) -> None:
+        def backup(order: str, words: str, *options: str, name: str = "backups") -> None:
             branches = ":".join(str(folder / name) for name in order)
             with mounted_at(folder / "pool", "mergerfs", "-o", "category.create=ff,minfreespace=1M", branches):
                 try:
                     server.start()
-                    answer = command(server, "backup", "create", folder / "pool/backups", "--keep-last", "1", *options)
+                    answer = command(server, "backup", "create", folder / "pool" / name, "--keep-last", "1", *options)
                     true(words in answer, answer)
                 finally:
                     server.kill()
 
-        backup("ab", "is complete")
+        backup("ba", f"{folder}/b/first may be in a bare mount point", name="first")
+        backup("ab", "is complete", "--confirm-disks")
         first = sorted(folder.glob("a/backups/**/*"))
-        backup("ba", "may be a bare mount point")
+        backup("ba", "may be in a bare mount point")
         equal(sorted(folder.glob("a/backups/**/*")), first, "the files of the first backup")
         with disk(folder, "b"):
             backup("ba", f"lacks the disk that it had at {folder}/b")
-            backup("ab", "is complete", "--confirm-disks")
+            # A confirmation includes the branches that its own backup reaches.
+            backup("ba", "is complete", "--confirm-disks")
+            backup("ba", "is complete")
+
+
+@check("a plan that has no list of disks, like that of an earlier release, deletes nothing on a pool")
+def plan_without_disks(_: None) -> None:
+    if not shutil.which("mergerfs"):
+        raise checks.Skipped("needs mergerfs")
+    with disks("a") as folder, disk(folder, "a"):
+        server = holdall.Server(holdall.binary(), [str(folder / "data")], str(folder / "log"))
+        backup = ("backup", "create", folder / "pool/backups", "--keep-last", "1")
+        try:
+            server.start()
+            with mounted_at(folder / "pool", "mount", "--bind", folder / "a"):
+                true("is complete" in command(server, *backup), "the backup without a pool")
+            with mounted_at(folder / "pool", "mergerfs", "-o", "minfreespace=1M", folder / "a"):
+                for count in (2, 3):
+                    true("does not know which disks" in command(server, *backup), f"backup {count}")
+                    equal(len(list(folder.glob("a/backups/backups/*Z"))), count, "the backups")
+                true("is complete" in command(server, *backup, "--confirm-disks"), "the confirmation")
+                equal(len(list(folder.glob("a/backups/backups/*Z"))), 1, "the backups after the confirmation")
+        finally:
+            server.kill()
 
 
 @check("a backup that vanishes from a pool is missed, but not one that was deleted, and a full pool gets its space back")

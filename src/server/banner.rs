@@ -129,7 +129,7 @@ impl StartupBanner {
                 "shards are stored, but the server has no parity, so new data gets copies: {PARITY_REMEDY}"
             ));
         }
-        self.warnings.extend(store.volumes().without_modes());
+        self.warnings.extend(store.volumes().mount_problems());
         Ok(Self { copies, layout, pools, ..self })
     }
 

@@ -18,7 +18,6 @@ use holdall_core::sys::disk::RealDisk;
 use holdall_core::sys::disk::danger_inside;
 use holdall_core::sys::disk::is_on_root;
 use holdall_core::sys::disk::minio_data_around;
-use holdall_core::sys::disk::pool_mounts;
 use holdall_core::sys::disk::resolve_links;
 use holdall_engines::volume::Roster;
 use holdall_engines::volume::Volume;
@@ -37,31 +36,11 @@ pub(super) fn plan_start(
     remembered: &[RememberedVolume],
 ) -> Result<(Vec<ObservedDirectory>, Plan), Error> {
     let observed = observe_all(disk, given)?;
-    // Other directories count as absent, and get no writes.
-    let is_used = |known: &&RememberedVolume| {
-        observed.iter().any(|directory| directory.path == known.path && directory.state.is_volume())
-    };
-    remembered.iter().filter(is_used).try_for_each(check_pool)?;
     if !observed.iter().any(|directory| directory.state.is_volume()) {
         observed.iter().try_for_each(|directory| check_unused(disk, directory, remembered))?;
     }
     let plan = plan::plan(&observed, remembered)?;
     Ok((observed, plan))
-}
-
-/// Refuses a volume whose pool lacks a disk that it had at the last start.
-fn check_pool(RememberedVolume { path, mounts, .. }: &RememberedVolume) -> Result<(), Error> {
-    let present = pool_mounts(path);
-    // Without any, the volume has left the pool.
-    let is_lost =
-        |mount: &&String| !present.is_empty() && !present.contains(mount) && Path::new(mount).exists();
-    mounts.iter().find(is_lost).map_or(Ok(()), |lost| {
-        Err(Error::Other(format!(
-            "{}: its pool lacks the disk that it had at {lost}; mount that disk, and then the pool. If it has left the pool for \
-             good, delete its mount point. Nothing was written",
-            path.display()
-        )))
-    })
 }
 
 /// Refuses a new deployment in a directory that only seems unused, because a disk is unmounted or was replaced.

@@ -17,7 +17,6 @@ use holdall_core::sys::disk::FileLock;
 use holdall_core::sys::disk::FileSystemId;
 use holdall_core::sys::disk::is_on_root;
 use holdall_core::sys::disk::is_temporary;
-use holdall_core::sys::disk::pool_mounts;
 use holdall_core::sys::disk::read_file;
 use holdall_core::sys::disk::replace_file;
 use holdall_core::sys::timer;
@@ -56,9 +55,6 @@ pub(super) struct RememberedVolume {
     /// `None` in memory, and in the files of earlier releases.
     #[serde(default)]
     pub(super) file_system: Option<FileSystemId>,
-    /// The mount points of its pool, if it is on one.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) mounts: Vec<String>,
 }
 
 impl RememberedVolume {
@@ -71,7 +67,6 @@ impl RememberedVolume {
             volume,
             on_root: is_on_root(path),
             file_system: FileSystemId::of(path),
-            mounts: pool_mounts(path),
         }
     }
 }

@@ -7,14 +7,7 @@ use holdall_core::sys::timer;
 
 fn volume(path: &Path, id: &str) -> RememberedVolume {
     let (deployment, volume) = ("d".to_owned(), id.to_owned());
-    RememberedVolume {
-        path: path.to_owned(),
-        deployment,
-        volume,
-        on_root: true,
-        file_system: None,
-        mounts: Vec::new(),
-    }
+    RememberedVolume { path: path.to_owned(), deployment, volume, on_root: true, file_system: None }
 }
 
 #[test]

@@ -11,6 +11,7 @@ use std::path::PathBuf;
 use super::Error;
 use crate::sys::disk::Disk;
 use crate::sys::disk::NewFile;
+use crate::sys::disk::PoolLedger;
 use crate::sys::disk::read_file;
 use crate::sys::disk::remove_tree;
 use crate::sys::failpoint::failpoint;
@@ -25,6 +26,11 @@ const IDENTITY: &str = "holdall-volume.json";
 
 /// Suffixes of files that contain rows: tables, blob files, logs.
 const ROWS: [&str; 3] = [".sst", ".blob", ".log"];
+
+/// Returns whether the volume is on a pool that has lost a disk.
+pub(super) fn is_on_incomplete_pool(replica: &Path) -> bool {
+    PoolLedger::of(&replica.with_file_name(IDENTITY)).is_some_and(|ledger| ledger.problem().is_some())
+}
 
 /// Returns what identifies the volume: its id, or all of an identity file that has none. The rest of the file changes with the
 /// format. Returns `None` if the file does not exist.

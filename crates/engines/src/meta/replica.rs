@@ -378,6 +378,9 @@ impl ReplicaWorker {
 
     /// Checks that the volume of the replica is present, and was not replaced by another one.
     fn check_volume(&mut self) -> Result<(), Error> {
+        if files::is_on_incomplete_pool(&self.replica.place.path) {
+            return Err(Error::gone(self.place()));
+        }
         // A failing disk, or a process without free file descriptors, does not mean that the volume changed.
         // Writes will fail if the disk is broken.
         let Ok(found) = files::identity(&RealDisk, &self.replica.place.path) else { return Ok(()) };

@@ -14,7 +14,7 @@ use super::Error;
 use super::VolumeErrorKind;
 
 /// Name of the file in the root directory of the volume.
-const NAME: &str = "holdall-volume.json";
+pub(super) const NAME: &str = "holdall-volume.json";
 
 /// Identity of a volume.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -28,6 +28,7 @@ mod part_reader;
 mod part_tail;
 mod part_writer;
 mod placement;
+mod pool;
 mod probe;
 mod quarantine;
 pub mod released;
@@ -57,11 +58,10 @@ use crate::sys::disk::is_readable_by_others;
 use crate::sys::disk::is_temporary;
 use crate::sys::disk::lacks_modes;
 use crate::sys::disk::minio_data_around;
-use crate::sys::disk::unmounted_branch;
 use crate::sys::failpoint::failpoint;
 use crate::sys::machine::device_number;
-use crate::sys::machine::is_on_fuse;
 use flushes::SlowFlushes;
+use pool::WatchedPool;
 
 pub use crate::base::erasure::CELL_BLOCKS_MAX;
 pub use crate::base::erasure::CellPiece;
@@ -136,6 +136,8 @@ pub struct Volume {
     media: Vec<Medium>,
     /// `true` if its file system lets other users read all its files. It is known once the volume is locked.
     lacks_modes: bool,
+    /// Set if it is locked, and on a mergerfs pool.
+    pool: Option<WatchedPool>,
     /// Directory of a MinIO server that contained the volume when it was opened.
     minio_around: Option<PathBuf>,
     /// The highest revision that [`Self::advance_roster`] has written. It is locked during a write.
@@ -182,22 +184,6 @@ impl Volume {
         Ok(Self::with(disk, root, identity))
     }
 
-    /// Returns why a directory on a pool of disks shows only a part of its files. Writing there would mix two states.
-    #[doc(hidden)]
-    pub fn pool_problem(disk: &dyn Disk, root: &Path) -> Option<String> {
-        unmounted_branch(root).or_else(|| {
-            let is_formatted = is_on_fuse(root) && !is_temporary(root) && VolumeIdentity::read(disk, root).is_ok();
-            let found = is_formatted.then(|| disk.list(&root.join("blobs")).unwrap_or_default())?;
-            let missing = (0..=u8::MAX).filter(|number| !found.contains(&format!("{number:02x}"))).count();
-            (missing > 0).then(|| {
-                format!(
-                    "{missing} of the directories blobs/00 to blobs/ff are missing; mount all disks of its pool, or create \
-                     them if they are lost"
-                )
-            })
-        })
-    }
-
     fn with(disk: Arc<dyn Disk>, root: &Path, identity: VolumeIdentity) -> Self {
         Self {
             disk,
@@ -210,6 +196,7 @@ impl Volume {
             device: device_number(root),
             media: Medium::all_of(root),
             lacks_modes: false,
+            pool: None,
             minio_around: minio_data_around(root),
             roster_revision: Mutex::default(),
             _lock: None,
@@ -221,6 +208,7 @@ impl Volume {
         self._lock = Some(lock);
         self.lacks_modes =
             is_readable_by_others(&self.root.join(LOCK)).unwrap_or(false) && lacks_modes(&self.root);
+        self.watch_pool();
     }
 
     /// Locks the directory of a volume. Returns `None` if another process has the lock.
@@ -335,7 +323,11 @@ impl Volume {
             Ok(file) => {
                 let writing =
                     (Arc::clone(&self.writing), Arc::clone(&self.has_slow_syncs), length_hint.is_none());
-                Ok(PartWriter::new(Arc::clone(&self.disk), file, name, path, writing, self.slow_flushes()))
+                let writer =
+                    PartWriter::new(Arc::clone(&self.disk), file, name, path, writing, self.slow_flushes());
+                // A pool may have put the file into a bare mount point. Dropping the writer deletes it.
+                let refused = |problem| Error::io("create", &self.root, std::io::Error::other(problem));
+                self.check_pool([name.blob.as_bytes()[0]]).map(|()| writer).map_err(refused)
             }
             Err(error) => {
                 self.writing.lock().remove(&name);
@@ -378,7 +370,7 @@ impl Volume {
     /// on it.
     pub fn is_there(&self) -> bool {
         match VolumeIdentity::read(self.disk.as_ref(), &self.root) {
-            Ok(identity) => identity == self.identity,
+            Ok(identity) => identity == self.identity && self.check_pool([]).is_ok(),
             Err(error) => matches!(error.kind(), VolumeErrorKind::TooManyFiles),
         }
     }

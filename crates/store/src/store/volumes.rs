@@ -79,14 +79,21 @@ impl<'a> Volumes<'a> {
         dangers.collect()
     }
 
-    /// Returns a sentence for each volume whose file system shows its files to other users.
+    /// Returns a sentence for each volume whose mount shows its files to other users, or could lose a disk unnoticed.
     #[doc(hidden)]
-    pub fn without_modes(self) -> Vec<String> {
-        let problem = "keeps no file modes, so other users can access its keys and objects; mount it with umask=077 or the like";
-        let members = self.store.local_volumes.members();
-        let open =
-            members.slots().iter().filter_map(|slot| slot.volume()).filter(|volume| volume.lacks_modes());
-        open.map(|volume| format!("{} {problem}", volume.root().display())).collect()
+    pub fn mount_problems(self) -> Vec<String> {
+        let open = "keeps no file modes, so other users can access its keys and objects; mount it with umask=077 or the like";
+        let unrecorded = "is on a pool whose disks cannot be recorded, so the loss of one could go unnoticed; mount the pool with \
+                          xattr=passthrough, on writable disks with extended attributes";
+        let (members, mut problems) = (self.store.local_volumes.members(), Vec::new());
+        for volume in members.slots().iter().filter_map(|slot| slot.volume()) {
+            let found =
+                [volume.lacks_modes().then_some(open), volume.has_unrecorded_pool().then_some(unrecorded)];
+            problems.extend(
+                found.iter().flatten().map(|problem| format!("{} {problem}", volume.root().display())),
+            );
+        }
+        problems
     }
 
     /// Returns the ids of all volumes of the deployment, also of absent ones.

@@ -6,6 +6,7 @@ use std::io;
 use std::path::Path;
 use std::path::PathBuf;
 
+use super::FileSystemId;
 use super::RealDisk;
 use super::file_system::mount_point_of;
 use super::read_file;
@@ -47,14 +48,32 @@ pub fn unmounted_branch(path: &Path) -> Option<String> {
     ))
 }
 
-/// Returns the mount points of the disks of the pool that contains a path.
-pub fn pool_mounts(path: &Path) -> Vec<String> {
-    let branches = resolve_links(path).and_then(|path| pool_around(&path)).map(|(_, branches)| branches);
-    branches
-        .iter()
-        .flatten()
-        .filter_map(|branch| mount_point_of(branch)?.into_os_string().into_string().ok())
-        .collect()
+/// The disks of the pool that contains a folder.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct PoolDisks {
+    /// The mount point and the file system of each branch that this process can examine.
+    pub mounts: Vec<(String, Option<FileSystemId>)>,
+    /// The paths of the folder on the other branches that have it. A container has only these.
+    pub unseen: Vec<String>,
+}
+
+impl PoolDisks {
+    /// Returns none for a folder that is on no pool.
+    pub fn of(folder: &Path) -> Self {
+        let branches =
+            resolve_links(folder).and_then(|path| pool_around(&path)).map(|(_, branches)| branches);
+        let identified = |branch: &PathBuf| {
+            let mount = mount_point_of(branch)?;
+            Some((mount.to_str()?.to_owned(), FileSystemId::of(&mount)))
+        };
+        let unseen = branch_copies(folder).into_iter().filter(|copy| !Path::new(copy).exists()).collect();
+        Self { mounts: branches.iter().flatten().filter_map(identified).collect(), unseen }
+    }
+
+    /// Returns both lists as one.
+    pub fn all(self) -> Vec<(String, Option<FileSystemId>)> {
+        self.mounts.into_iter().chain(self.unseen.into_iter().map(|copy| (copy, None))).collect()
+    }
 }
 
 /// Returns the paths of a file or folder on the branches of its pool. A container gets them too, but cannot open them.
@@ -103,7 +122,7 @@ fn branches_of(pool: &Path) -> Option<Vec<PathBuf>> {
     Some(branches.map(|branch| branch.rsplit_once('=').map_or(branch, |(path, _mode)| path).into()).collect())
 }
 
-fn attribute(path: &Path, name: &str) -> Option<String> {
+pub(super) fn attribute(path: &Path, name: &str) -> Option<String> {
     let mut value = vec![0; 64 << 10];
     let length = rustix::fs::getxattr(path, name, &mut value[..]).ok()?;
     Some(String::from_utf8_lossy(&value[..length]).into_owned())

@@ -56,6 +56,8 @@ pub struct BackupPlan {
     pub pooled: Vec<String>,
     /// The reason why that pool may lack a disk. Nothing is deleted there until an operator has confirmed that it does not.
     pub unconfirmed: Option<String>,
+    /// `true` if the request has that confirmation.
+    pub confirms_disks: bool,
 }
 
 /// The times of the backups in one repository. The archive keeps the content that they reference.
@@ -80,13 +82,14 @@ pub struct BackupLocks {
 }
 
 impl Record for BackupPlan {
-    const FORMAT: u8 = 4;
+    const FORMAT: u8 = 5;
 
     fn added_since(format: u8) -> usize {
         match format {
-            ..2 => 14,
-            2 => 6,
-            3 => 4,
+            ..2 => 15,
+            2 => 7,
+            3 => 5,
+            4 => 1,
             _ => 0,
         }
     }

@@ -168,7 +168,7 @@ async fn add_data(
     survey.add_problems(ComponentKind::Data, "", replicas);
     if let Some(store) = state.store.upgrade() {
         survey.add_problems(ComponentKind::Deployment, "", store.volumes().inside_minio());
-        survey.add_problems(ComponentKind::Deployment, "", store.volumes().without_modes());
+        survey.add_problems(ComponentKind::Deployment, "", store.volumes().mount_problems());
     }
     Ok(protection)
 }

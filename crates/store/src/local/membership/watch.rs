@@ -251,9 +251,10 @@ impl Membership {
 /// Checks a volume that was present.
 fn check_present(volume: &Volume) -> VolumeCheck {
     match VolumeIdentity::read(volume.disk().as_ref(), volume.root()) {
-        Ok(identity) if identity.volume_id == volume.id() => {
-            volume.space().map_or(VolumeCheck::Unknown, VolumeCheck::Present)
-        }
+        Ok(identity) if identity.volume_id == volume.id() => match volume.check_pool([]) {
+            Ok(()) => volume.space().map_or(VolumeCheck::Unknown, VolumeCheck::Present),
+            Err(problem) => VolumeCheck::Absent(problem),
+        },
         Ok(other) => VolumeCheck::Absent(format!("another volume is in its place: {}", other.volume_id)),
         Err(error) if matches!(error.kind(), VolumeErrorKind::Missing) => {
             VolumeCheck::Absent("its identity file is gone: is its disk mounted?".to_owned())

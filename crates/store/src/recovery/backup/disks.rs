@@ -4,25 +4,21 @@
 //! backups are in the plan, because a file in the target could be on the missing disk.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use super::catalog::MANIFESTS;
 use super::catalog::is_backup_id;
 use super::repository::DESCRIPTION;
 use super::repository::OWNER;
 use super::target::TargetFiles;
+use super::tombstones::TOMBSTONE;
 use crate::meta::records::BackupPlan;
 use crate::recovery::RecoveryError;
 use crate::recovery::refuse;
 use crate::store::Error;
-use crate::sys::disk::FileSystemId;
+use crate::sys::disk::PoolDisks;
 use crate::sys::disk::branch_copies;
 use crate::sys::disk::conflicting_copies;
 use crate::sys::disk::is_on_pool;
-use crate::sys::disk::pool_mounts;
-
-/// End of the name that a deleted manifest on a pool keeps until the plan no longer lists it.
-const TOMBSTONE: &str = ".deleted";
 
 const CONFIRM: &str =
     "check that all disks of the pool are mounted, and then run `holdall backup create` with --confirm-disks";
@@ -38,30 +34,6 @@ impl TargetFiles {
     /// Returns the ids of the backups on a pool, and none for other targets.
     pub(super) async fn pooled_backups(&self) -> Result<Vec<String>, Error> {
         if self.is_pooled().await? { self.backup_ids().await } else { Ok(Vec::new()) }
-    }
-
-    /// Deletes a manifest. On a pool it leaves a tombstone, because a manifest on an unmounted disk is missing too.
-    pub(super) async fn delete_manifest(&self, id: &str) -> Result<(), Error> {
-        let name = format!("{MANIFESTS}/{id}");
-        match self.is_pooled().await? {
-            true => self.rename(&name, &format!("{name}{TOMBSTONE}")).await,
-            false => self.delete(&name).await,
-        }
-    }
-
-    /// Returns the ids of the backups that have a tombstone.
-    pub(super) async fn tombstones(&self) -> Result<Vec<String>, Error> {
-        let names = if self.is_pooled().await? { self.list(MANIFESTS).await? } else { Vec::new() };
-        let ids = names.iter().filter_map(|name| name.strip_suffix(TOMBSTONE));
-        Ok(ids.filter(|id| is_backup_id(id)).map(str::to_owned).collect())
-    }
-
-    /// Deletes the tombstones that a stored plan no longer needs. Their garbage must have been collected.
-    pub(super) async fn delete_tombstones(&self, plan: &BackupPlan) -> Result<(), Error> {
-        for id in self.tombstones().await?.iter().filter(|id| !plan.pooled.contains(id)) {
-            self.delete(&format!("{MANIFESTS}/{id}{TOMBSTONE}")).await?;
-        }
-        Ok(())
     }
 
     /// Refuses a pool that lacks a disk, or merges repositories.
@@ -90,22 +62,16 @@ impl TargetFiles {
         ))
     }
 
-    /// Returns each mount point of the pool of a folder, with its file system. For a branch that the server cannot see, as in a
-    /// container, it returns the path of the folder there.
-    pub(super) async fn disks(&self) -> Result<Vec<(String, Option<FileSystemId>)>, Error> {
-        let Self::Folder(root, threads) = self else { return Ok(Vec::new()) };
-        let (root, identified) =
-            (root.clone(), |mount: String| (mount.clone(), FileSystemId::of(Path::new(&mount))));
-        let find = move || {
-            let unseen = branch_copies(&root).into_iter().filter(|copy| !Path::new(copy).exists());
-            pool_mounts(&root).into_iter().map(identified).chain(unseen.map(|copy| (copy, None))).collect()
-        };
-        threads.run(find).await
+    /// Returns the disks of the pool of a folder.
+    async fn disks(&self) -> Result<PoolDisks, Error> {
+        let Self::Folder(root, threads) = self else { return Ok(PoolDisks::default()) };
+        let root = root.clone();
+        threads.run(move || PoolDisks::of(&root)).await
     }
 
     /// Refuses a folder whose pool lacks a disk that it had at the last backup.
     async fn check_disks(&self, plan: &BackupPlan) -> Result<(), RecoveryError> {
-        let disks = self.disks().await?;
+        let disks = self.disks().await?.all();
         plan.disks.iter().find(|disk| !disks.contains(disk)).map_or(Ok(()), |(lost, _)| {
             refuse(format!(
                 "{}: its pool lacks the disk that it had at {lost}; mount that disk, and then the pool. If it has left the pool \
@@ -115,22 +81,41 @@ impl TargetFiles {
         })
     }
 
-    /// Records the disks of a pool after a backup, and suspends deletions if the server cannot tell that they are mounted.
-    pub(super) async fn record_disks(&self, plan: &mut BackupPlan) -> Result<(), Error> {
-        let disks = self.disks().await?;
-        let mut unseen = disks.iter().filter(|disk| disk.1.is_none() && !plan.disks.contains(disk));
-        if disks.is_empty() && self.is_pooled().await? {
-            plan.unconfirmed =
-                Some(format!("the pool hides its disks; mount it without xattr=nosys, {CONFIRM}"));
-        } else if let Some((branch, _)) = unseen.next().filter(|_| !plan.pooled.is_empty()) {
-            plan.unconfirmed =
-                Some(format!("{branch} is on a new branch, which may be a bare mount point; {CONFIRM}"));
+    /// Decides before a backup which disks and backups the pool must have: the present ones if an operator has confirmed them. A plan of an
+    /// earlier release, or of a folder that has moved to the pool, knows none, so its deletions are suspended.
+    pub(super) async fn begin_on_pool(&self, plan: &mut BackupPlan) -> Result<(), Error> {
+        if plan.confirms_disks {
+            (plan.disks, plan.pooled, plan.unconfirmed) =
+                (self.disks().await?.all(), self.pooled_backups().await?, None);
+        } else if plan.pooled.is_empty() && plan.disks.is_empty() {
+            if plan.last.is_some() && plan.unconfirmed.is_none() {
+                plan.unconfirmed = self.doubt_about_earlier_backups().await?;
+            }
+            plan.disks = self.disks().await?.mounts;
         }
-        plan.disks = disks;
         Ok(())
     }
 
-    /// Returns the reason why a new plan must not delete in a pool: it has backups, and an unmounted disk could have later ones.
+    /// Records the disks of a pool after a backup, and suspends deletions if the server cannot tell that they are mounted.
+    pub(super) async fn end_on_pool(&self, plan: &mut BackupPlan) -> Result<(), RecoveryError> {
+        // A disk can leave the pool during a backup.
+        self.check_disks(plan).await?;
+        self.check_backups(plan).await?;
+        let disks = self.disks().await?;
+        let new = disks.unseen.iter().find(|copy| !plan.disks.iter().any(|(known, _)| known == *copy));
+        if disks == PoolDisks::default() && self.is_pooled().await? {
+            plan.unconfirmed =
+                Some(format!("the pool hides its disks; mount it without xattr=nosys, {CONFIRM}"));
+        } else if let Some(copy) = new.filter(|_| !plan.confirms_disks) {
+            plan.unconfirmed = Some(format!(
+                "{copy} may be in a bare mount point, and must then be moved onto its disk; {CONFIRM}"
+            ));
+        }
+        plan.disks = disks.all();
+        Ok(())
+    }
+
+    /// Returns the reason why a plan without a list of disks must not delete in a pool: it has backups, and an unmounted disk could have others.
     pub(super) async fn doubt_about_earlier_backups(&self) -> Result<Option<String>, Error> {
         let is_inherited = self.is_pooled().await? && self.is_used().await?;
         Ok(is_inherited.then(|| format!("this server does not know which disks the pool had; {CONFIRM}")))

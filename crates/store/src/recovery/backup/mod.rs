@@ -28,6 +28,7 @@ mod retention;
 mod segments;
 mod spans;
 pub mod target;
+mod tombstones;
 pub mod verify;
 
 use std::time::Duration;
@@ -97,8 +98,7 @@ impl Backups<'_> {
         let files = TargetFiles::new(target, self.store.machine().clock)?;
         // An interrupted take-over leaves a plan that has not examined its target.
         let is_new = known.is_none_or(|plan| plan.repository.is_empty() && plan.last.is_none());
-        let doubt =
-            if is_new && !options.confirms_disks { files.doubt_about_earlier_backups().await? } else { None };
+        let doubt = if is_new { files.doubt_about_earlier_backups().await? } else { None };
         let repository = self.claim_target(target, known, options).await;
         if let (Err(_), Some(plan)) = (&repository, known) {
             self.record_broken_target(plan).await?;
@@ -107,12 +107,8 @@ impl Backups<'_> {
         let had_archived = (!is_known || options.takes_over)
             && repository.newest_sound_manifest().await?.origin.includes_archived;
         let (sealed, now) = (self.seal(target)?, self.store.clock.now());
-        let pool = (files.disks().await?, files.pooled_backups().await?, doubt);
         let change = |old: Option<BackupPlan>| {
-            let mut old = old.unwrap_or_else(|| BackupPlan { created: now, ..BackupPlan::default() });
-            if is_new || options.confirms_disks {
-                (old.disks, old.pooled, old.unconfirmed) = pool.clone();
-            }
+            let old = old.unwrap_or_else(|| BackupPlan { created: now, ..BackupPlan::default() });
             Some(BackupPlan {
                 name: name.clone(),
                 target: sealed.clone(),
@@ -126,6 +122,8 @@ impl Backups<'_> {
                 repository: repository.salt.clone(),
                 locks: old.locks.filter(|_| old.repository == repository.salt),
                 failure: None,
+                unconfirmed: doubt.clone().or(old.unconfirmed),
+                confirms_disks: options.confirms_disks || old.confirms_disks,
                 ..old
             })
         };
@@ -163,7 +161,8 @@ impl Backups<'_> {
             // A request that came during the backup wants a later moment.
             now.requested.take_if(|requested| Some(*requested) == plan.requested);
             now.begins_branch &= after.begins_branch || !plan.begins_branch;
-            // The operator may have confirmed the disks meanwhile.
+            now.confirms_disks &= now.requested.is_some();
+            // The plan may have been removed and created again meanwhile.
             if after.unconfirmed != plan.unconfirmed {
                 now.unconfirmed = after.unconfirmed;
             }
@@ -175,6 +174,9 @@ impl Backups<'_> {
 
     /// Does the steps of a backup, and writes their results into the plan.
     async fn attempt<P: Throttle>(self, plan: &mut BackupPlan, throttle: &P) -> Result<(), RecoveryError> {
+        TargetFiles::new(&self.unseal(&plan.target)?, self.store.machine().clock)?
+            .begin_on_pool(plan)
+            .await?;
         let (repository, origin) = self.admit(plan).await?;
         // This makes room in a full target. Its failure must not prevent a backup.
         let collected = repository.collect_garbage(plan, self.store).await;
@@ -204,9 +206,7 @@ impl Backups<'_> {
             repository.verify_and_remove(&manifest.summary.id).await?;
             plan.verified = Some(time);
         }
-        // A disk can leave the pool during a backup.
-        repository.files.check_backups(plan).await?;
-        repository.files.record_disks(plan).await?;
+        repository.files.end_on_pool(plan).await?;
         plan.hazard = self.hazard_of(&repository.files).await?;
         (plan.omission, plan.last) =
             (self.describe_omission(&manifest).await?, Some(manifest.summary.clone()));
