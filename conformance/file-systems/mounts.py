@@ -1,5 +1,6 @@
 """Volumes on the file systems of a NAS: a pool, a mount without modes, memory, and a replaced disk. The checks need root."""
 
+import concurrent.futures
 import contextlib
 import os
 import pathlib
@@ -66,8 +67,10 @@ def disk(folder: pathlib.Path, name: str, target: str | None = None) -> contextl
 
 
 def without_branches(folder: pathlib.Path) -> list[str]:
-    """Returns a wrapper that hides the disks a and b from a server, as a container does."""
-    return ["unshare", "--mount", "sh", "-ec", 'mount -t tmpfs tmpfs "$0/a"; mount -t tmpfs tmpfs "$0/b"; exec "$@"', str(folder)]
+    """Returns a wrapper that shows a server the pool and the directories beside it, but not the disks a and b, as a container does."""
+    script = 'cd "$0"; mkdir -p stage data log.state; mount -t tmpfs tmpfs stage; for name in pool data log.state; do mkdir stage/$name; ' \
+             'mount --bind $name stage/$name; done; mount --rbind stage "$0"; cd /; exec "$@"'
+    return ["unshare", "--mount", "sh", "-ec", script, str(folder)]
 
 
 def command(server: holdall.Server, *words: object) -> str:
@@ -212,15 +215,87 @@ def disk_leaves_running_server(_: None) -> None:
         with volume.pooled("ba"):
             volume.server.start()
             equal(volume.put(10), 10, "the uploads")
+            # A confirmation must leave the disks recognizable.
+            (folder / "pool/data/confirm-disks").touch()
+            equal(volume.put(1), 1, "the uploads after a needless confirmation")
             second.close()
             equal(volume.put(1), 0, "the uploads without the disk")
         with disk(folder, "b"), volume.pooled("ba"):
-            true("may now hide files" in refusal(volume.server), volume.server.last_words())
+            true("changed while the server was running" in refusal(volume.server), volume.server.last_words())
             (folder / "pool/data/confirm-disks").touch()
             volume.server.start()
             true(not (folder / "pool/data/confirm-disks").exists(), "the confirmation would apply again")
             equal(volume.put(1), 1, "the uploads after the confirmation")
             volume.compare()
+
+
+@check("a disk that is mounted over another is noticed, and a container misses a disk that only the host has seen")
+def disk_replaced_on_host(_: None) -> None:
+    if not shutil.which("mergerfs"):
+        raise checks.Skipped("needs mergerfs")
+    with disks("a", "b", "spare") as folder, disk(folder, "a"):
+        volume = SpreadVolume(folder)
+        container, volume.server.wrapper = volume.server.wrapper, []
+        with disk(folder, "b"):
+            for order in ("ab", "ba"):
+                with volume.pooled(order):
+                    volume.server.start()
+                    equal(volume.put(10), 10, "the uploads")
+        volume.server.wrapper = container
+        with volume.pooled("ba"):
+            true(f"lacks the disk that it had at {folder}/b/data" in refusal(volume.server), volume.server.last_words())
+        volume.server.wrapper = []
+        with disk(folder, "b"), volume.pooled("ba"):
+            volume.server.start()
+            volume.compare()
+            with disk(folder, "spare", "b"):
+                equal(volume.put(1), 0, "the uploads to the wrong disk")
+
+
+@check("a confirmation without the disk of the metadata creates no database that would hide it")
+def metadata_given_up(_: None) -> None:
+    if not shutil.which("mergerfs"):
+        raise checks.Skipped("needs mergerfs")
+    with disks("a", "b") as folder, disk(folder, "a"):
+        volume = SpreadVolume(folder)
+        with disk(folder, "b"):
+            with volume.pooled("ab"):
+                volume.server.start()
+                equal(volume.put(3), 3, "the uploads")
+            shutil.move(folder / "a/data/meta", folder / "b/data/meta")
+        (folder / "a/data/meta").mkdir()
+        with volume.pooled("ab"):
+            (folder / "pool/data/confirm-disks").touch()
+            true("no replica is left" in refusal(volume.server), volume.server.last_words())
+        with disk(folder, "b"), volume.pooled("ab"):
+            volume.server.start()
+            volume.compare()
+
+
+@check("a disk that leaves a pool during a backup fails it and the next one, in a container too")
+def disk_leaves_during_backup(_: None) -> None:
+    if not shutil.which("mergerfs"):
+        raise checks.Skipped("needs mergerfs")
+    with disks("a", "b") as folder, disk(folder, "a"), contextlib.ExitStack() as second:
+        volume = SpreadVolume(folder)
+        volume.server = holdall.Server(holdall.binary(), [str(folder / "data")], str(folder / "log"))
+        volume.server.wrapper = without_branches(folder)
+        backup = (volume.server, "backup", "create", folder / "pool/backups", "--keep-last", "1")
+        second.enter_context(disk(folder, "b"))
+        with volume.pooled("ab"):
+            volume.server.start()
+            true("is complete" in command(*backup, "--confirm-disks"), "the first backup")
+            equal(volume.put(600), 600, "the uploads")
+        first = sorted(folder.glob("a/backups/backups/*"))
+        with volume.pooled("ba"), concurrent.futures.ThreadPoolExecutor() as threads:
+            volume.server.start()
+            running = threads.submit(command, *backup, "--confirm-disks")
+            while len(list(folder.glob("b/backups/parts/*/*"))) < 20:
+                true(not running.done(), "the backup has ended before it reached the disk")
+            second.close()
+            true("has failed" in running.result(), running.result())
+            true("lacks the disk" in command(*backup), "the next backup")
+        equal(sorted(folder.glob("a/backups/backups/*")), first, "the backups")
 
 
 @check("a volume on a pool that hides its disks is not healthy")

@@ -16,9 +16,11 @@ use holdall_core::sys::disk::FileSystemId;
 use holdall_core::sys::disk::MINIO;
 use holdall_core::sys::disk::RealDisk;
 use holdall_core::sys::disk::danger_inside;
+use holdall_core::sys::disk::is_on_pool;
 use holdall_core::sys::disk::is_on_root;
 use holdall_core::sys::disk::minio_data_around;
 use holdall_core::sys::disk::resolve_links;
+use holdall_engines::meta::is_blank_replica;
 use holdall_engines::volume::Roster;
 use holdall_engines::volume::Volume;
 use holdall_engines::volume::VolumeErrorKind;
@@ -192,7 +194,12 @@ fn observe(disk: &Arc<dyn Disk>, path: &Path, is_given: bool) -> Result<Observed
         }
     };
     let is_empty = names.iter().all(|name| is_incidental(name));
-    observed.has_metadata = names.iter().any(|name| name == METADATA);
+    // A new database would hide the real one if its disk returned to a pool.
+    let is_lost = || {
+        is_blank_replica(disk.as_ref(), &path.join(METADATA))
+            && (is_on_pool(path) || has_parts(disk.as_ref(), path).unwrap_or(false))
+    };
+    observed.has_metadata = names.iter().any(|name| name == METADATA) && !is_lost();
     observed.roster = match Roster::read(disk.as_ref(), path) {
         Err(error) if matches!(error.kind(), VolumeErrorKind::Newer(_)) => return Err(error.into()),
         Err(error) => {

@@ -89,7 +89,8 @@ pub(super) fn check_place_in_history(store: &Store) {
         let runtime = actix_rt::Runtime::new().map_err(|error| error.to_string())?;
         let (standby, backups) =
             runtime.block_on(join(SiteSender::introduce(store), store.backups().check_tokens()));
-        standby.and(backups).map_err(|error| error.to_string())
+        let withdrawn = runtime.block_on(store.backups().withdraw_confirmations());
+        standby.and(backups).and(withdrawn).map_err(|error| error.to_string())
     };
     // Connections belong to their thread, and must not outlive their runtime.
     if let Ok(Err(error)) = std::thread::scope(|scope| scope.spawn(ask).join()) {

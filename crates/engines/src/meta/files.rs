@@ -54,6 +54,11 @@ pub(super) fn holds_database(disk: &dyn Disk, replica: &Path) -> bool {
     disk.stat(&replica.join("CURRENT")).map_or_else(|error| !is_absent(&error), |_| true)
 }
 
+/// Returns whether a directory has neither a database nor remains of one, so that opening it would create an empty one.
+pub fn is_blank_replica(disk: &dyn Disk, replica: &Path) -> bool {
+    !holds_database(disk, replica) && has_row_files(disk, replica).is_ok_and(|has_rows| !has_rows)
+}
+
 /// Returns whether the directory has ever contained rows. RocksDB writes rows only after it has created
 /// `CURRENT`, and a replica only promises an epoch if it has rows.
 pub(super) fn has_row_files(disk: &dyn Disk, replica: &Path) -> Result<bool, Error> {

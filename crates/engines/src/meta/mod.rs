@@ -91,6 +91,7 @@ pub use db::Durability;
 pub use db::Options;
 pub use error::CommitError;
 pub use error::Error;
+pub use files::is_blank_replica;
 pub use keys::ColumnFamily;
 pub use keys::ParsedKey;
 pub use keys::RowKey;

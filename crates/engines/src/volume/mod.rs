@@ -315,6 +315,12 @@ impl Volume {
         // Shards are short, but their blobs are long.
         let blob_length = length_hint.map(|length| length * name.code().map_or(1, |code| code.data.into()));
         let new = NewFile { reserve_bytes: length_hint.unwrap_or(0), ..self.new_file(blob_length) };
+        // A pool without one of its disks could put the file into the bare mount point.
+        let check_pool = |written| {
+            self.check_pool(written)
+                .map_err(|problem| Error::io("create", &self.root, std::io::Error::other(problem)))
+        };
+        check_pool(None)?;
         // Another writer has the name. Its entry in `writing` must stay.
         if !self.writing.lock().insert(name) {
             return Err(Error::io("create", &path, std::io::ErrorKind::AlreadyExists.into()));
@@ -325,9 +331,8 @@ impl Volume {
                     (Arc::clone(&self.writing), Arc::clone(&self.has_slow_syncs), length_hint.is_none());
                 let writer =
                     PartWriter::new(Arc::clone(&self.disk), file, name, path, writing, self.slow_flushes());
-                // A pool may have put the file into a bare mount point. Dropping the writer deletes it.
-                let refused = |problem| Error::io("create", &self.root, std::io::Error::other(problem));
-                self.check_pool([name.blob.as_bytes()[0]]).map(|()| writer).map_err(refused)
+                // Dropping the writer deletes the file.
+                check_pool(Some(name.blob)).map(|()| writer)
             }
             Err(error) => {
                 self.writing.lock().remove(&name);
@@ -370,7 +375,7 @@ impl Volume {
     /// on it.
     pub fn is_there(&self) -> bool {
         match VolumeIdentity::read(self.disk.as_ref(), &self.root) {
-            Ok(identity) => identity == self.identity && self.check_pool([]).is_ok(),
+            Ok(identity) => identity == self.identity && self.check_pool(None).is_ok(),
             Err(error) => matches!(error.kind(), VolumeErrorKind::TooManyFiles),
         }
     }

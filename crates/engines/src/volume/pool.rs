@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use super::Volume;
 use super::VolumeIdentity;
 use super::identity;
+use crate::base::BlobId;
 use crate::sys::disk::Disk;
 use crate::sys::disk::LedgerError;
 use crate::sys::disk::PoolLedger;
@@ -45,15 +46,15 @@ impl Volume {
         }
         self.pool = Some(WatchedPool { ledger: Mutex::new(ledger), is_unrecorded: AtomicBool::new(false) });
         // A problem persists, and is reported by the next check.
-        let _ = self.check_pool(0..=u8::MAX);
+        let _ = self.check_pool(None);
     }
 
-    /// Fails if the pool has lost a disk. Otherwise records its disks, and those that have the directories with these numbers.
+    /// Fails if the pool has lost a disk, and otherwise records its disks. `written` is the blob of a file that was just created.
     #[doc(hidden)]
-    pub fn check_pool(&self, directories: impl IntoIterator<Item = u8>) -> Result<(), String> {
+    pub fn check_pool(&self, written: Option<BlobId>) -> Result<(), String> {
         let Some(pool) = &self.pool else { return Ok(()) };
-        let updated =
-            pool.ledger.lock().update(directories.into_iter().map(|number| format!("blobs/{number:02x}")));
+        let directory = written.map(|blob| format!("blobs/{:02x}", blob.as_bytes()[0]));
+        let updated = pool.ledger.lock().update("blobs", directory.as_deref());
         pool.is_unrecorded.store(matches!(updated, Err(LedgerError::Unrecorded)), Ordering::Relaxed);
         match updated {
             Err(LedgerError::Incomplete(problem)) => Err(problem),

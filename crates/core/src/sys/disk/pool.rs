@@ -5,6 +5,7 @@
 use std::io;
 use std::path::Path;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use super::FileSystemId;
 use super::RealDisk;
@@ -13,6 +14,7 @@ use super::read_file;
 use super::resolve_links;
 use crate::sys::machine::file_system_of;
 use crate::sys::machine::is_on_fuse;
+use crate::sys::timer;
 
 /// The file at the top of a pool whose extended attributes are its settings.
 const CONTROL_FILE: &str = ".mergerfs";
@@ -22,6 +24,10 @@ const MOUNTS: &str = "/proc/self/mounts";
 
 /// The file by which mergerfs itself recognizes a branch that needs no mount.
 const BRANCH_FILE: &str = ".mergerfs.branch";
+
+/// Pauses between the attempts of [`create_patiently`].
+const CLONE_PAUSES: [Duration; 3] =
+    [Duration::from_millis(5), Duration::from_millis(50), Duration::from_millis(500)];
 
 /// Describes the first branch that looks unmounted, of the pool that contains a path. This needs no history.
 /// A container sees no branches.
@@ -43,7 +49,7 @@ pub fn unmounted_branch(path: &Path) -> Option<String> {
     };
     let branch = branches.iter().find(|branch| is_bare(branch) && !is_meant(branch))?;
     Some(format!(
-        "no disk is mounted at {}, a branch of its pool; mount it, or create {BRANCH_FILE} there if it needs none",
+        "no disk is mounted at {}, a branch of its pool; mount it, remove the branch from the pool, or create {BRANCH_FILE} there if it needs no disk",
         branch.display()
     ))
 }
@@ -94,6 +100,20 @@ pub fn conflicting_copies(path: &Path) -> Option<Vec<String>> {
 /// Returns whether a path is on a pool. This needs neither its branches nor its extended attributes.
 pub fn is_on_pool(path: &Path) -> bool {
     !pool_mount_points(path).is_empty()
+}
+
+/// Creates a file or a directory, and tries again if a pool refuses that. When mergerfs copies a directory to another branch, the copy
+/// belongs to root for a moment.
+pub(super) fn create_patiently<T>(path: &Path, mut create: impl FnMut() -> io::Result<T>) -> io::Result<T> {
+    for pause in CLONE_PAUSES {
+        match create() {
+            Err(error) if error.kind() == io::ErrorKind::PermissionDenied && is_on_pool(path) => {
+                timer::block_for(pause)
+            }
+            result => return result,
+        }
+    }
+    create()
 }
 
 /// Returns the places at which the pool that contains a path is mounted.

@@ -25,6 +25,7 @@ use super::NewFile;
 use super::Space;
 use super::is_temporary;
 use super::lock::lock_file;
+use super::pool::create_patiently;
 use crate::base::Timestamp;
 use crate::sys::os;
 use crate::sys::timer;
@@ -110,7 +111,7 @@ impl RealDisk {
     fn create_direct(path: &Path) -> io::Result<Option<File>> {
         let Some(flags) = os::DIRECT_IO.map(|flag| flag.bits().cast_signed()) else { return Ok(None) };
         let open = || OpenOptions::new().write(true).create_new(true).custom_flags(flags).open(path);
-        match open_patiently(open) {
+        match create_patiently(path, || open_patiently(open)) {
             Ok(file) => Ok(Some(file)),
             // The kernel may have created the directory entry before it detected that direct I/O is not
             // supported.
@@ -133,7 +134,8 @@ impl Disk for RealDisk {
         let file = match direct {
             Some(file) => file,
             None => {
-                open_patiently(|| OpenOptions::new().write(true).create_new(true).mode(0o640).open(path))?
+                let open = || OpenOptions::new().write(true).create_new(true).mode(0o640).open(path);
+                create_patiently(path, || open_patiently(open))?
             }
         };
         if new.reserve_bytes > 0
@@ -164,7 +166,7 @@ impl Disk for RealDisk {
     }
 
     fn create_dirs(&self, path: &Path) -> io::Result<()> {
-        std::fs::create_dir_all(path)
+        create_patiently(path, || std::fs::create_dir_all(path))
     }
 
     fn sync_dir(&self, path: &Path) -> io::Result<()> {

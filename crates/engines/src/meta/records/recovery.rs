@@ -11,6 +11,7 @@ use super::Record;
 use crate::base::Timestamp;
 use crate::s3::date;
 use crate::sys::disk::FileSystemId;
+use crate::sys::disk::PoolWitnesses;
 use crate::sys::disk::StorageHazard;
 
 /// The backups to one target.
@@ -56,8 +57,10 @@ pub struct BackupPlan {
     pub pooled: Vec<String>,
     /// The reason why that pool may lack a disk. Nothing is deleted there until an operator has confirmed that it does not.
     pub unconfirmed: Option<String>,
-    /// `true` if the request has that confirmation.
+    /// `true` if the request has that confirmation, which includes the branches that its backup reaches.
     pub confirms_disks: bool,
+    /// The witnesses of the branches that have the folder.
+    pub witnesses: PoolWitnesses,
 }
 
 /// The times of the backups in one repository. The archive keeps the content that they reference.
@@ -86,10 +89,10 @@ impl Record for BackupPlan {
 
     fn added_since(format: u8) -> usize {
         match format {
-            ..2 => 15,
-            2 => 7,
-            3 => 5,
-            4 => 1,
+            ..2 => 16,
+            2 => 8,
+            3 => 6,
+            4 => 2,
             _ => 0,
         }
     }

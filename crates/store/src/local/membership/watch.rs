@@ -251,7 +251,7 @@ impl Membership {
 /// Checks a volume that was present.
 fn check_present(volume: &Volume) -> VolumeCheck {
     match VolumeIdentity::read(volume.disk().as_ref(), volume.root()) {
-        Ok(identity) if identity.volume_id == volume.id() => match volume.check_pool([]) {
+        Ok(identity) if identity.volume_id == volume.id() => match volume.check_pool(None) {
             Ok(()) => volume.space().map_or(VolumeCheck::Unknown, VolumeCheck::Present),
             Err(problem) => VolumeCheck::Absent(problem),
         },

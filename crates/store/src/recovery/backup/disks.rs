@@ -4,9 +4,13 @@
 //! backups are in the plan, because a file in the target could be on the missing disk.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use super::catalog::MANIFESTS;
 use super::catalog::is_backup_id;
+use super::parts::PARTS;
 use super::repository::DESCRIPTION;
 use super::repository::OWNER;
 use super::target::TargetFiles;
@@ -16,6 +20,7 @@ use crate::recovery::RecoveryError;
 use crate::recovery::refuse;
 use crate::store::Error;
 use crate::sys::disk::PoolDisks;
+use crate::sys::disk::PoolWitnesses;
 use crate::sys::disk::branch_copies;
 use crate::sys::disk::conflicting_copies;
 use crate::sys::disk::is_on_pool;
@@ -72,28 +77,65 @@ impl TargetFiles {
     /// Refuses a folder whose pool lacks a disk that it had at the last backup.
     async fn check_disks(&self, plan: &BackupPlan) -> Result<(), RecoveryError> {
         let disks = self.disks().await?.all();
-        plan.disks.iter().find(|disk| !disks.contains(disk)).map_or(Ok(()), |(lost, _)| {
-            refuse(format!(
-                "{}: its pool lacks the disk that it had at {lost}; mount that disk, and then the pool. If it has left the pool \
-                 for good, add --confirm-disks, and verify the older backups",
-                plan.name
-            ))
-        })
+        let lost = plan.disks.iter().find(|disk| !disks.contains(disk)).map(|(lost, _)| lost.clone());
+        let changed = match self {
+            Self::Folder(root, threads) if !plan.witnesses.is_empty() => {
+                let (root, witnesses) = (root.clone(), plan.witnesses.clone());
+                threads.run(move || witnesses.changed_branch(&root).map(str::to_owned)).await?
+            }
+            _ => None,
+        };
+        lost.or(changed).map_or(Ok(()), |lost| refuse_without(&plan.name, &lost))
     }
 
-    /// Decides before a backup which disks and backups the pool must have: the present ones if an operator has confirmed them. A plan of an
-    /// earlier release, or of a folder that has moved to the pool, knows none, so its deletions are suspended.
-    pub(super) async fn begin_on_pool(&self, plan: &mut BackupPlan) -> Result<(), Error> {
-        if plan.confirms_disks {
-            (plan.disks, plan.pooled, plan.unconfirmed) =
-                (self.disks().await?.all(), self.pooled_backups().await?, None);
-        } else if plan.pooled.is_empty() && plan.disks.is_empty() {
+    /// Returns a plan that has only the present disks and backups of a pool.
+    pub(super) async fn present_pool(&self) -> Result<BackupPlan, RecoveryError> {
+        let (disks, pooled, witnesses) =
+            (self.disks().await?.all(), self.pooled_backups().await?, Arc::default());
+        if self.is_pooled().await? {
+            self.witness(&witnesses, None).await?;
+        }
+        let witnesses = witnesses.lock().clone();
+        Ok(BackupPlan { disks, pooled, witnesses, ..BackupPlan::default() })
+    }
+
+    /// Refuses a pool that has lost a disk, and otherwise extends its witnesses. `written` is the name of a new file.
+    pub(super) async fn witness(
+        &self,
+        witnesses: &Arc<Mutex<PoolWitnesses>>,
+        written: Option<&str>,
+    ) -> Result<(), RecoveryError> {
+        let Self::Folder(root, threads) = self else { return Ok(()) };
+        let (folder, witnesses) = (root.clone(), Arc::clone(witnesses));
+        let directory =
+            written.and_then(|name| name.rsplit_once('/')).map(|(directory, _)| directory.to_owned());
+        let update = move || {
+            let mut witnesses = witnesses.lock();
+            let changed = witnesses.changed_branch(&folder).map(str::to_owned);
+            if changed.is_none() {
+                witnesses.extend(&folder, PARTS, directory.as_deref());
+            }
+            changed
+        };
+        threads.run(update).await?.map_or(Ok(()), |lost| refuse_without(&root.display().to_string(), &lost))
+    }
+
+    /// Prepares a backup on a pool, and returns the witnesses for its writes. A plan of an earlier release, or of a folder that has moved to
+    /// the pool, knows no disks, so its deletions are suspended.
+    pub(super) async fn begin_on_pool(
+        &self,
+        plan: &mut BackupPlan,
+    ) -> Result<Option<Arc<Mutex<PoolWitnesses>>>, RecoveryError> {
+        if !self.is_pooled().await? {
+            return Ok(None);
+        }
+        if plan.pooled.is_empty() && plan.disks.is_empty() {
             if plan.last.is_some() && plan.unconfirmed.is_none() {
                 plan.unconfirmed = self.doubt_about_earlier_backups().await?;
             }
             plan.disks = self.disks().await?.mounts;
         }
-        Ok(())
+        Ok(Some(Arc::new(Mutex::new(plan.witnesses.clone()))))
     }
 
     /// Records the disks of a pool after a backup, and suspends deletions if the server cannot tell that they are mounted.
@@ -102,13 +144,14 @@ impl TargetFiles {
         self.check_disks(plan).await?;
         self.check_backups(plan).await?;
         let disks = self.disks().await?;
-        let new = disks.unseen.iter().find(|copy| !plan.disks.iter().any(|(known, _)| known == *copy));
+        let is_new = |copy: &&str| !plan.confirms_disks && !plan.disks.iter().any(|(known, _)| known == copy);
+        let new = Vec::from_iter(disks.unseen.iter().map(String::as_str).filter(is_new)).join(" or ");
         if disks == PoolDisks::default() && self.is_pooled().await? {
             plan.unconfirmed =
                 Some(format!("the pool hides its disks; mount it without xattr=nosys, {CONFIRM}"));
-        } else if let Some(copy) = new.filter(|_| !plan.confirms_disks) {
+        } else if !new.is_empty() {
             plan.unconfirmed = Some(format!(
-                "{copy} may be in a bare mount point, and must then be moved onto its disk; {CONFIRM}"
+                "{new} may be in a bare mount point, and must then be moved onto its disk; {CONFIRM}"
             ));
         }
         plan.disks = disks.all();
@@ -146,4 +189,11 @@ impl TargetFiles {
             ),
         })
     }
+}
+
+fn refuse_without(target: &str, lost: &str) -> Result<(), RecoveryError> {
+    refuse(format!(
+        "{target}: its pool lacks the disk that it had at {lost}; mount that disk, and then the pool. If a disk was mounted over files of \
+         the backups, unmount it, and move them onto it. If it has left the pool for good, add --confirm-disks, and verify the older backups"
+    ))
 }

@@ -107,8 +107,13 @@ impl Backups<'_> {
         let had_archived = (!is_known || options.takes_over)
             && repository.newest_sound_manifest().await?.origin.includes_archived;
         let (sealed, now) = (self.seal(target)?, self.store.clock.now());
+        let confirmed = if options.confirms_disks { Some(files.present_pool().await?) } else { None };
         let change = |old: Option<BackupPlan>| {
-            let old = old.unwrap_or_else(|| BackupPlan { created: now, ..BackupPlan::default() });
+            let mut old = old.unwrap_or_else(|| BackupPlan { created: now, ..BackupPlan::default() });
+            old.unconfirmed = doubt.clone().or(old.unconfirmed);
+            if let Some(confirmed) = confirmed.clone() {
+                old = BackupPlan { confirms_disks: true, ..with_pool_of(old, confirmed) };
+            }
             Some(BackupPlan {
                 name: name.clone(),
                 target: sealed.clone(),
@@ -122,8 +127,6 @@ impl Backups<'_> {
                 repository: repository.salt.clone(),
                 locks: old.locks.filter(|_| old.repository == repository.salt),
                 failure: None,
-                unconfirmed: doubt.clone().or(old.unconfirmed),
-                confirms_disks: options.confirms_disks || old.confirms_disks,
                 ..old
             })
         };
@@ -146,6 +149,14 @@ impl Backups<'_> {
         }
     }
 
+    /// Withdraws the confirmations whose backups have not been made. A disk may have been unmounted while the server was stopped.
+    pub async fn withdraw_confirmations(self) -> Result<(), Error> {
+        for plan in self.plans().await?.iter().filter(|plan| plan.confirms_disks) {
+            self.change(&plan.name, |plan| Some(BackupPlan { confirms_disks: false, ..plan? })).await?;
+        }
+        Ok(())
+    }
+
     /// Makes the next backup of a plan, deletes old ones, and records the result in the plan.
     pub async fn run<P: Throttle>(self, plan: &BackupPlan, throttle: &P) -> Result<(), Error> {
         let mut after = BackupPlan { failure: None, ..plan.clone() };
@@ -162,22 +173,18 @@ impl Backups<'_> {
             now.requested.take_if(|requested| Some(*requested) == plan.requested);
             now.begins_branch &= after.begins_branch || !plan.begins_branch;
             now.confirms_disks &= now.requested.is_some();
-            // The plan may have been removed and created again meanwhile.
-            if after.unconfirmed != plan.unconfirmed {
-                now.unconfirmed = after.unconfirmed;
-            }
-            let BackupPlan { last, failure, omission, locks, verified, hazard, disks, pooled, .. } = after;
-            Some(BackupPlan { last, failure, omission, locks, verified, hazard, disks, pooled, ..now })
+            // That request may have confirmed other disks.
+            let now = if now.confirms_disks { now } else { with_pool_of(now, after.clone()) };
+            let BackupPlan { last, failure, omission, locks, verified, hazard, .. } = after;
+            Some(BackupPlan { last, failure, omission, locks, verified, hazard, ..now })
         };
         self.change(&plan.name, record).await.map(drop)
     }
 
     /// Does the steps of a backup, and writes their results into the plan.
     async fn attempt<P: Throttle>(self, plan: &mut BackupPlan, throttle: &P) -> Result<(), RecoveryError> {
-        TargetFiles::new(&self.unseal(&plan.target)?, self.store.machine().clock)?
-            .begin_on_pool(plan)
-            .await?;
-        let (repository, origin) = self.admit(plan).await?;
+        let (mut repository, origin) = self.admit(plan).await?;
+        repository.witnesses = repository.files.begin_on_pool(plan).await?;
         // This makes room in a full target. Its failure must not prevent a backup.
         let collected = repository.collect_garbage(plan, self.store).await;
         if collected.is_ok() {
@@ -185,7 +192,10 @@ impl Backups<'_> {
         }
         repository.raise_format().await?;
         repository.remove_known_damage().await?;
-        let manifest = match (self.create(&repository, origin, throttle).await, collected) {
+        let created = self.create(&repository, origin, throttle).await;
+        // The next backup reuses the files of a failed one, so their disks count too.
+        plan.witnesses = repository.witnesses.as_ref().map(|known| known.lock().clone()).unwrap_or_default();
+        let manifest = match (created, collected) {
             (Err(error), Err(cause)) if target::is_full(&error) => {
                 return refuse(format!(
                     "the target is full, and its unused files cannot be deleted: {cause}"
@@ -283,6 +293,12 @@ impl Backups<'_> {
         target
             .map_or_else(|| refuse("its keys were sealed with another master key; run the command again"), Ok)
     }
+}
+
+/// Returns a plan with the knowledge that another one has of the pool.
+fn with_pool_of(plan: BackupPlan, other: BackupPlan) -> BackupPlan {
+    let BackupPlan { disks, pooled, unconfirmed, witnesses, .. } = other;
+    BackupPlan { disks, pooled, unconfirmed, witnesses, ..plan }
 }
 
 fn add_omission(plan: &mut BackupPlan, omission: String) {

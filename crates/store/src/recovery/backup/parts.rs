@@ -24,6 +24,9 @@ use crate::store::transfer::blob::BlobSlice;
 use crate::store::transfer::blob::slice_count;
 use crate::sys::timer;
 
+/// The folder that has the folders of parts.
+pub(super) const PARTS: &str = "parts";
+
 /// Number of parts that are copied at the same time. Each has up to three copies of a slice in memory.
 pub(in crate::recovery) const PARALLEL: usize = 4;
 
@@ -55,7 +58,7 @@ impl BlobSource for BackedUpPart<'_> {
 
 /// Returns the folder of the blobs whose ids begin with a byte.
 pub(super) fn folder(first: u8) -> String {
-    format!("parts/{first:02x}")
+    format!("{PARTS}/{first:02x}")
 }
 
 fn slice_name(blob: BlobId, number: u32, count: u32) -> String {

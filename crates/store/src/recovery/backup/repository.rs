@@ -5,6 +5,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use serde::Deserialize;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -24,6 +25,7 @@ use crate::recovery::refuse;
 use crate::resources::blocking::ThreadPool;
 use crate::store::Error;
 use crate::store::Machine;
+use crate::sys::disk::PoolWitnesses;
 use crate::sys::entropy::Entropy;
 
 /// Name of the file that describes the repository.
@@ -52,6 +54,8 @@ pub struct Repository {
     pub(super) location: String,
     key: Option<Arc<MasterKey>>,
     reads_back: bool,
+    /// Set while a backup writes to a pool.
+    pub(super) witnesses: Option<Arc<Mutex<PoolWitnesses>>>,
     entropy: Arc<dyn Entropy>,
     /// Threads that compress, hash and encrypt.
     threads: ThreadPool,
@@ -149,6 +153,7 @@ impl Repository {
             location: target.location.clone(),
             key,
             reads_back: false,
+            witnesses: None,
             entropy,
             threads,
             written,
@@ -224,7 +229,9 @@ impl Repository {
             Some(Bytes::from(bytes))
         };
         let bytes = self.threads.run(encode).await?.ok_or_else(|| Error::internal("compress", name))?;
+        self.witness(None).await?;
         self.files.put(name, bytes.clone()).await?;
+        self.witness(Some(name)).await?;
         self.written.fetch_add(bytes.len() as u64, Ordering::Relaxed);
         if self.reads_back && self.fetch(name).await? != bytes {
             self.files.delete(name).await?;
@@ -234,6 +241,11 @@ impl Repository {
             });
         }
         Ok(())
+    }
+
+    async fn witness(&self, written: Option<&str>) -> Result<(), RecoveryError> {
+        let Some(witnesses) = &self.witnesses else { return Ok(()) };
+        self.files.witness(witnesses, written).await
     }
 
     /// Reads and verifies a document.
