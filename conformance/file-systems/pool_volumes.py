@@ -1,0 +1,141 @@
+"""Volumes on a mergerfs pool whose disks come and go."""
+
+import contextlib
+import os
+import shutil
+
+from checks import equal
+from checks import true
+from nas import SpreadVolume
+from nas import check
+from nas import disk
+from nas import disks
+from nas import mounted
+from nas import mounted_at
+from nas import refusal
+from nas import round_trip
+
+import server as holdall
+
+
+@check("mergerfs stores objects of each size, with a warning")
+def pool(_: None) -> None:
+    with mounted("mergerfs", "-o", "minfreespace=1M") as mount:
+        output = round_trip(mount)
+        true(output.startswith("Healthy") and "is on FUSE" in output, output)
+
+
+@check("a pool with an unmounted disk is refused before anything is written")
+def partial_pool(_: None) -> None:
+    with disks("a", "b") as folder, disk(folder, "a"):
+        options = "category.create=mfs,minfreespace=1M"
+        volume = folder / "pool/data"
+
+        def pooled(*names: str) -> contextlib.AbstractContextManager[None]:
+            return mounted_at(folder / "pool", "mergerfs", "-o", options, ":".join(str(folder / name) for name in names))
+
+        server = holdall.Server(holdall.binary(), [str(volume)], str(folder / "log"))
+        with disk(folder, "b"), pooled("a", "b"):
+            round_trip(folder / "pool")
+        with pooled("a", "b"):
+            true(f"no disk is mounted at {folder / 'b'}" in refusal(server), server.last_words())
+        equal(os.listdir(folder / "b"), [], "the files in the bare mount point")
+        with disk(folder, "b"), pooled("a", "b"):
+            server.start()
+            server.kill()
+            # A container sees no branches, but misses the directories of the absent disk.
+            shutil.rmtree(volume / "blobs/07")
+            true("1 of the directories blobs/00 to blobs/ff" in refusal(server), server.last_words())
+
+
+@check("a server that sees no branches misses a disk of its volume, and one that is mounted over its files")
+def hidden_branches_of_volume(_: None) -> None:
+    with disks("a", "b") as folder, disk(folder, "a"):
+        volume, lost = SpreadVolume(folder), f"lacks the disk that it had at {folder}/b/data"
+        (folder / "b").mkdir()
+        for order in ("ab", "ba"):
+            with volume.pooled(order):
+                volume.server.start()
+                equal(volume.put(10), 10, "the uploads")
+        with disk(folder, "b"), volume.pooled("ba"):
+            true(lost in refusal(volume.server), volume.server.last_words())
+        with disk(folder, "b", "aside"):
+            shutil.move(folder / "b/data", folder / "aside")
+        # The directory of the volume alone does not make a bare mount point a disk.
+        (folder / "b/data").mkdir()
+        with volume.pooled("ba"):
+            true(lost in refusal(volume.server), volume.server.last_words())
+        equal(os.listdir(folder / "b/data"), [], "the files in the bare mount point")
+        with disk(folder, "b"), volume.pooled("ba"):
+            volume.server.start()
+            volume.compare()
+
+
+@check("a disk that leaves a pool under a running server stops its volume, until an operator confirms the disks")
+def disk_leaves_running_server(_: None) -> None:
+    with disks("a", "b") as folder, disk(folder, "a"), contextlib.ExitStack() as second:
+        volume = SpreadVolume(folder)
+        second.enter_context(disk(folder, "b"))
+        with volume.pooled("ab"):
+            volume.server.start()
+        with volume.pooled("ba"):
+            volume.server.start()
+            equal(volume.put(10), 10, "the uploads")
+            # A confirmation must leave the disks recognizable.
+            (folder / "pool/data/confirm-disks").touch()
+            equal(volume.put(1), 1, "the uploads after a needless confirmation")
+            second.close()
+            equal(volume.put(1), 0, "the uploads without the disk")
+        with disk(folder, "b"), volume.pooled("ba"):
+            true("changed while the server was running" in refusal(volume.server), volume.server.last_words())
+            (folder / "pool/data/confirm-disks").touch()
+            volume.server.start()
+            true(not (folder / "pool/data/confirm-disks").exists(), "the confirmation would apply again")
+            equal(volume.put(1), 1, "the uploads after the confirmation")
+            volume.compare()
+
+
+@check("a disk that is mounted over another is noticed, and a container misses a disk that only the host has seen")
+def disk_replaced_on_host(_: None) -> None:
+    with disks("a", "b", "spare") as folder, disk(folder, "a"):
+        volume = SpreadVolume(folder)
+        container, volume.server.wrapper = volume.server.wrapper, []
+        with disk(folder, "b"):
+            for order in ("ab", "ba"):
+                with volume.pooled(order):
+                    volume.server.start()
+                    equal(volume.put(10), 10, "the uploads")
+        volume.server.wrapper = container
+        with volume.pooled("ba"):
+            true(f"lacks the disk that it had at {folder}/b/data" in refusal(volume.server), volume.server.last_words())
+        volume.server.wrapper = []
+        with disk(folder, "b"), volume.pooled("ba"):
+            volume.server.start()
+            volume.compare()
+            with disk(folder, "spare", "b"):
+                equal(volume.put(1), 0, "the uploads to the wrong disk")
+
+
+@check("a confirmation without the disk of the metadata creates no database that would hide it")
+def metadata_given_up(_: None) -> None:
+    with disks("a", "b") as folder, disk(folder, "a"):
+        volume = SpreadVolume(folder)
+        with disk(folder, "b"):
+            with volume.pooled("ab"):
+                volume.server.start()
+                equal(volume.put(3), 3, "the uploads")
+            shutil.move(folder / "a/data/meta", folder / "b/data/meta")
+        (folder / "a/data/meta").mkdir()
+        with volume.pooled("ab"):
+            (folder / "pool/data/confirm-disks").touch()
+            true("no replica is left" in refusal(volume.server), volume.server.last_words())
+        with disk(folder, "b"), volume.pooled("ab"):
+            volume.server.start()
+            volume.compare()
+
+
+@check("a volume on a pool that hides its disks is not healthy")
+def unrecorded_pool(_: None) -> None:
+    with mounted("mergerfs", "-o", "minfreespace=1M,xattr=nosys") as mount:
+        output = round_trip(mount)
+        true(output.startswith("DEGRADED") and "disks cannot be recorded" in output, output)
