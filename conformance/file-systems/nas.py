@@ -3,6 +3,7 @@
 import contextlib
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -51,13 +52,13 @@ def mounted_at(target: pathlib.Path, *command: object) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def disks(*names: str) -> Iterator[pathlib.Path]:
-    """Yields a folder with an ext4 image for each name."""
+def disks(*names: str, size: str = "400M") -> Iterator[pathlib.Path]:
+    """Yields a folder with an ext4 image for each name. Its block size is that of a real disk."""
     if os.geteuid():
         raise checks.Skipped("needs root")
     with tempfile.TemporaryDirectory(prefix="file-systems-") as folder:
         for name in names:
-            subprocess.run(["mkfs.ext4", "-q", "-m0", f"{folder}/{name}.img", "400M"], check=True, stdout=subprocess.DEVNULL)
+            subprocess.run(["mkfs.ext4", "-q", "-m0", "-b4096", f"{folder}/{name}.img", size], check=True, stdout=subprocess.DEVNULL)
         yield pathlib.Path(folder)
 
 
@@ -65,9 +66,9 @@ def disk(folder: pathlib.Path, name: str, target: str | None = None) -> contextl
     return mounted_at(folder / (target or name), "mount", "-o", "loop", folder / f"{name}.img")
 
 
-def without_branches(folder: pathlib.Path) -> list[str]:
-    """Returns a wrapper that shows a server the pool and the directories beside it, but not the disks a and b, as a container does."""
-    script = 'cd "$0"; mkdir -p stage data log.state; mount -t tmpfs tmpfs stage; for name in pool data log.state; do mkdir stage/$name; ' \
+def without_branches(folder: pathlib.Path, visible: str = "") -> list[str]:
+    """Returns a wrapper that shows a server the pool and the directories beside it, but at most one of its disks, as a container does."""
+    script = f'cd "$0"; mkdir -p stage data log.state; mount -t tmpfs tmpfs stage; for name in pool data log.state {visible}; do mkdir stage/$name; ' \
              'mount --bind $name stage/$name; done; mount --rbind stage "$0"; cd /; exec "$@"'
     return ["unshare", "--mount", "sh", "-ec", script, str(folder)]
 
@@ -88,6 +89,13 @@ def refusal(server: holdall.Server) -> str:
     finally:
         server.kill()
     raise AssertionError("the server has started")
+
+
+def confirm(server: holdall.Server) -> pathlib.Path:
+    """Creates the file that the refusal of a start names."""
+    file = pathlib.Path(re.findall(r"create the file (\S+\d)", refusal(server))[-1])
+    file.touch()
+    return file
 
 
 def round_trip(mount: pathlib.Path) -> str:

@@ -10,6 +10,7 @@ from checks import true
 from nas import SpreadVolume
 from nas import check
 from nas import command
+from nas import confirm
 from nas import disk
 from nas import disks
 from nas import mounted_at
@@ -61,7 +62,7 @@ def forgotten_branch(_: None) -> None:
                             true(lost in answer, answer)
                 (folder / "b").rmdir()
                 true(lost in refusal(on_pool), "the start without the mount point")
-                (folder / "pool/data/confirm-disks").touch()
+                confirm(on_pool)
                 on_pool.start()
                 true(lost in command(beside, *backup), "the backup without the mount point")
                 on_pool.kill()

@@ -2,18 +2,23 @@
 
 import contextlib
 import os
+import pathlib
 import shutil
+import uuid
 
 from checks import equal
 from checks import true
 from nas import SpreadVolume
 from nas import check
+from nas import command
+from nas import confirm
 from nas import disk
 from nas import disks
 from nas import mounted
 from nas import mounted_at
 from nas import refusal
 from nas import round_trip
+from nas import without_branches
 
 import server as holdall
 
@@ -60,15 +65,18 @@ def hidden_branches_of_volume(_: None) -> None:
         with disk(folder, "b"), volume.pooled("ba"):
             true(lost in refusal(volume.server), volume.server.last_words())
         with disk(folder, "b", "aside"):
-            shutil.move(folder / "b/data", folder / "aside")
-        # The directory of the volume alone does not make a bare mount point a disk.
-        (folder / "b/data").mkdir()
+            shutil.copytree(folder / "b/data", folder / "aside/data")
+        # The directories alone do not make a bare mount point a disk.
+        for file in filter(pathlib.Path.is_file, list(folder.glob("b/data/**/*"))):
+            file.unlink()
         with volume.pooled("ba"):
             true(lost in refusal(volume.server), volume.server.last_words())
-        equal(os.listdir(folder / "b/data"), [], "the files in the bare mount point")
+            hidden = folder / "b/data" / confirm(volume.server).name
         with disk(folder, "b"), volume.pooled("ba"):
             volume.server.start()
             volume.compare()
+        with volume.pooled("ba"):
+            true(hidden.exists() and lost in refusal(volume.server), "an old confirmation has accepted a later loss")
 
 
 @check("a disk that leaves a pool under a running server stops its volume, until an operator confirms the disks")
@@ -81,16 +89,13 @@ def disk_leaves_running_server(_: None) -> None:
         with volume.pooled("ba"):
             volume.server.start()
             equal(volume.put(10), 10, "the uploads")
-            # A confirmation must leave the disks recognizable.
-            (folder / "pool/data/confirm-disks").touch()
-            equal(volume.put(1), 1, "the uploads after a needless confirmation")
             second.close()
             equal(volume.put(1), 0, "the uploads without the disk")
         with disk(folder, "b"), volume.pooled("ba"):
             true("changed while the server was running" in refusal(volume.server), volume.server.last_words())
-            (folder / "pool/data/confirm-disks").touch()
+            confirmation = confirm(volume.server)
             volume.server.start()
-            true(not (folder / "pool/data/confirm-disks").exists(), "the confirmation would apply again")
+            true(not confirmation.exists(), "the confirmation has stayed")
             equal(volume.put(1), 1, "the uploads after the confirmation")
             volume.compare()
 
@@ -125,13 +130,33 @@ def metadata_given_up(_: None) -> None:
                 volume.server.start()
                 equal(volume.put(3), 3, "the uploads")
             shutil.move(folder / "a/data/meta", folder / "b/data/meta")
+            with volume.pooled("ba"):
+                volume.server.start()
         (folder / "a/data/meta").mkdir()
         with volume.pooled("ab"):
-            (folder / "pool/data/confirm-disks").touch()
+            confirm(volume.server)
             true("no replica is left" in refusal(volume.server), volume.server.last_words())
         with disk(folder, "b"), volume.pooled("ab"):
             volume.server.start()
             volume.compare()
+
+
+@check("a volume spreads over 24 disks with long names, and a container may see only one of them")
+def many_disks(_: None) -> None:
+    names = [f"dev-disk-by-uuid-{uuid.uuid4()}" for _number in range(24)]
+    with disks(*names, size="100M") as folder, contextlib.ExitStack() as mounts:
+        for name in names:
+            mounts.enter_context(disk(folder, name))
+        volume, options = SpreadVolume(folder), "category.create=rand,minfreespace=1M"
+        mounts.enter_context(mounted_at(folder / "pool", "mergerfs", "-o", options, ":".join(str(folder / name) for name in names)))
+        mounts.callback(volume.server.kill)
+        for wrapper in (without_branches(folder, names[0]), []):
+            volume.server.wrapper = wrapper
+            volume.server.start()
+            equal(volume.put(60), 60, "the uploads")
+            status = command(volume.server, "status")
+            true("cannot be recorded" not in status and "absent" not in status, status)
+            volume.server.kill()
 
 
 @check("a volume on a pool that hides its disks is not healthy")

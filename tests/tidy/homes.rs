@@ -45,6 +45,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
     (
         "flate2",
         &[
+            "sys/disk/pool_ledger.rs",
             "select/",
             "jobs/inventory/",
             "console/files.rs",

@@ -7,6 +7,7 @@ use crate::base::DeploymentId;
 use crate::base::Timestamp;
 use crate::base::VolumeId;
 use crate::sys::disk::Disk;
+use crate::sys::disk::is_pool_marker;
 use crate::sys::disk::read_file;
 use crate::sys::disk::replace_file;
 
@@ -88,7 +89,7 @@ pub fn is_foreign(name: &str) -> bool {
         super::roster::NEW_NAME,
         "lock",
     ];
-    !ours.contains(&name) && !is_incidental(name)
+    !ours.contains(&name) && !is_incidental(name) && !is_pool_marker(name)
 }
 
 impl VolumeIdentity {

@@ -332,7 +332,7 @@ impl Volume {
                 let writer =
                     PartWriter::new(Arc::clone(&self.disk), file, name, path, writing, self.slow_flushes());
                 // Dropping the writer deletes the file.
-                check_pool(Some(name.blob)).map(|()| writer)
+                check_pool(Some(name)).map(|()| writer)
             }
             Err(error) => {
                 self.writing.lock().remove(&name);

@@ -6,16 +6,19 @@ use std::sync::atomic::Ordering;
 
 use parking_lot::Mutex;
 
+use super::PartName;
 use super::Volume;
 use super::VolumeIdentity;
 use super::identity;
-use crate::base::BlobId;
 use crate::sys::disk::Disk;
 use crate::sys::disk::LedgerError;
 use crate::sys::disk::PoolLedger;
 use crate::sys::disk::is_temporary;
 use crate::sys::disk::unmounted_branch;
 use crate::sys::machine::is_on_fuse;
+
+/// Subdirectory of a volume with the part files.
+const PARTS: &str = "blobs";
 
 /// The pool of a volume that this process has locked.
 pub(super) struct WatchedPool {
@@ -39,22 +42,24 @@ impl Volume {
     pub(super) fn watch_pool(&mut self) {
         let Some(ledger) = PoolLedger::of(&self.root.join(identity::NAME)) else { return };
         // The disk that an operator has given up may have had the only copy of a directory.
-        for number in (0..=u8::MAX).filter(|_| ledger.is_confirmed()) {
+        let is_confirmed = ledger.is_confirmed();
+        for number in (0..=u8::MAX).filter(|_| is_confirmed) {
             if let Err(error) = self.disk.create_dirs(&self.shard(number)) {
                 tracing::warn!(volume = %self.root.display(), %error, "a directory for part files cannot be created");
             }
         }
-        self.pool = Some(WatchedPool { ledger: Mutex::new(ledger), is_unrecorded: AtomicBool::new(false) });
-        // A problem persists, and is reported by the next check.
-        let _ = self.check_pool(None);
+        // A loss persists, and is reported by the next check.
+        let is_unrecorded = AtomicBool::new(matches!(ledger.begin(PARTS), Err(LedgerError::Unrecorded)));
+        self.pool = Some(WatchedPool { ledger: Mutex::new(ledger), is_unrecorded });
     }
 
-    /// Fails if the pool has lost a disk, and otherwise records its disks. `written` is the blob of a file that was just created.
+    /// Fails if the pool has lost a disk, and otherwise records its disks. `written` is a part file that was just created.
     #[doc(hidden)]
-    pub fn check_pool(&self, written: Option<BlobId>) -> Result<(), String> {
+    pub fn check_pool(&self, written: Option<PartName>) -> Result<(), String> {
         let Some(pool) = &self.pool else { return Ok(()) };
-        let directory = written.map(|blob| format!("blobs/{:02x}", blob.as_bytes()[0]));
-        let updated = pool.ledger.lock().update("blobs", directory.as_deref());
+        let path = written.map(|name| self.path(name));
+        let written = path.as_ref().and_then(|path| path.strip_prefix(&self.root).ok()?.to_str());
+        let updated = pool.ledger.lock().update(PARTS, written);
         pool.is_unrecorded.store(matches!(updated, Err(LedgerError::Unrecorded)), Ordering::Relaxed);
         match updated {
             Err(LedgerError::Incomplete(problem)) => Err(problem),
@@ -72,7 +77,7 @@ impl Volume {
 /// Describes the directories for part files that a volume on FUSE lacks. This needs no ledger, and applies to any union file system.
 fn missing_directories(disk: &dyn Disk, root: &Path) -> Option<String> {
     let is_formatted = is_on_fuse(root) && !is_temporary(root) && VolumeIdentity::read(disk, root).is_ok();
-    let found = is_formatted.then(|| disk.list(&root.join("blobs")).unwrap_or_default())?;
+    let found = is_formatted.then(|| disk.list(&root.join(PARTS)).unwrap_or_default())?;
     let missing = (0..=u8::MAX).filter(|number| !found.contains(&format!("{number:02x}"))).count();
     (missing > 0).then(|| {
         format!(

@@ -46,6 +46,7 @@ pub use pool::is_on_pool;
 pub use pool::unmounted_branch;
 pub use pool_ledger::LedgerError;
 pub use pool_ledger::PoolLedger;
+pub use pool_ledger::is_pool_marker;
 pub use pool_witnesses::PoolWitnesses;
 pub use private::create_private_file;
 pub use private::is_readable_by_others;

@@ -39,11 +39,14 @@ pub fn unmounted_branch(path: &Path) -> Option<String> {
     let bare = Vec::from_iter(branches.iter().filter_map(below));
     let is_bare = |branch: &Path| match file_system_of(branch) {
         Ok(system) => bare.contains(&system),
-        // mergerfs runs as root, and can use a branch that this user cannot reach.
-        Err(error) => error.kind() == io::ErrorKind::NotFound && !bare.is_empty(),
+        // mergerfs runs as root and outside a container, so it can use a branch that this process cannot reach.
+        Err(error) => {
+            let exists = branch_copies(&pool).iter().any(|copy| Path::new(copy) == branch);
+            error.kind() == io::ErrorKind::NotFound && !bare.is_empty() && !exists
+        }
     };
     // A branch that already has a part of the directory was in use before.
-    let inside = path.strip_prefix(pool).ok().filter(|inside| !inside.as_os_str().is_empty());
+    let inside = path.strip_prefix(&pool).ok().filter(|inside| !inside.as_os_str().is_empty());
     let is_meant = |branch: &Path| {
         inside.into_iter().chain([Path::new(BRANCH_FILE)]).any(|name| branch.join(name).exists())
     };
@@ -84,7 +87,7 @@ impl PoolDisks {
 
 /// Returns the paths of a file or folder on the branches of its pool. A container gets them too, but cannot open them.
 pub fn branch_copies(path: &Path) -> Vec<String> {
-    let list = attribute(path, "user.mergerfs.allpaths").unwrap_or_default();
+    let list = text_attribute(path, "user.mergerfs.allpaths").unwrap_or_default();
     list.split('\0').filter(|copy| !copy.is_empty()).map(str::to_owned).collect()
 }
 
@@ -137,13 +140,18 @@ pub(super) fn pool_around(path: &Path) -> Option<(PathBuf, Vec<PathBuf>)> {
 
 /// Reads a list such as `/a=RW:/b=RO`.
 fn branches_of(pool: &Path) -> Option<Vec<PathBuf>> {
-    let list = attribute(&pool.join(CONTROL_FILE), "user.mergerfs.branches")?;
+    let list = text_attribute(&pool.join(CONTROL_FILE), "user.mergerfs.branches")?;
     let branches = list.split(':');
     Some(branches.map(|branch| branch.rsplit_once('=').map_or(branch, |(path, _mode)| path).into()).collect())
 }
 
-pub(super) fn attribute(path: &Path, name: &str) -> Option<String> {
+fn text_attribute(path: &Path, name: &str) -> Option<String> {
+    Some(String::from_utf8_lossy(&attribute(path, name)?).into_owned())
+}
+
+pub(super) fn attribute(path: &Path, name: &str) -> Option<Vec<u8>> {
     let mut value = vec![0; 64 << 10];
     let length = rustix::fs::getxattr(path, name, &mut value[..]).ok()?;
-    Some(String::from_utf8_lossy(&value[..length]).into_owned())
+    value.truncate(length);
+    Some(value)
 }

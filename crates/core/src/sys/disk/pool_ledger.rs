@@ -5,9 +5,14 @@
 
 use std::collections::BTreeSet;
 use std::io;
+use std::io::Read as _;
+use std::io::Write as _;
 use std::path::Path;
 use std::path::PathBuf;
 
+use flate2::Compression;
+use flate2::read::ZlibDecoder;
+use flate2::write::ZlibEncoder;
 use serde::Deserialize;
 use serde::Serialize;
 
@@ -17,11 +22,15 @@ use super::PoolWitnesses;
 use super::RealDisk;
 use super::pool::attribute;
 use super::pool::is_on_pool;
+use super::pool_witnesses::WITNESS;
 
 const ATTRIBUTE: &str = "user.holdall.pool";
 
-/// The file in a volume by which an operator accepts its pool as it is now.
-const CONFIRMATION: &str = "confirm-disks";
+/// Beginning of the name of the file in a volume by which an operator accepts its pool as it is now.
+const CONFIRMATION: &str = "confirm-disks-";
+
+/// Largest size of a ledger after decompression.
+const PLAIN_BYTES_MAX: u64 = 1 << 20;
 
 /// The ledger of one volume.
 #[derive(Debug)]
@@ -39,9 +48,11 @@ pub enum LedgerError {
     Unrecorded,
 }
 
-/// The content of a ledger, as JSON. Only a confirmation removes entries.
+/// The content of a ledger. Only a confirmation removes entries. It is compressed, because ext4 stores only 4 KiB of attributes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct LedgerEntries {
+    /// End of the name of the next confirmation. It grows at each start, so that a file which a disk has hidden confirms no later loss.
+    generation: u64,
     /// The mount points that a server could examine, also those without files of the volume.
     mounts: BTreeSet<String>,
     witnesses: PoolWitnesses,
@@ -58,32 +69,48 @@ impl PoolLedger {
 
     /// Returns whether an operator has accepted the pool as it is now.
     pub fn is_confirmed(&self) -> bool {
-        self.confirmation().exists()
+        self.confirmation(self.read().map_or(0, |entries| entries.generation)).exists()
     }
 
     /// Returns why the volume must not be used. Nothing is written.
     pub fn problem(&self) -> Option<String> {
-        match self.read(self.is_confirmed()) {
-            Ok(entries) => self.describe(self.lost_disk(&entries, &self.mounts()), entries.interrupted),
+        match self.effective() {
+            Ok((entries, _)) => self.describe(&entries, self.lost_disk(&entries, &self.mounts())),
             Err(problem) => Some(problem),
         }
     }
 
+    /// Like [`Self::update`], when a server begins to use the volume.
+    pub fn begin(&self, parent: &str) -> Result<(), LedgerError> {
+        self.change(|entries| {
+            entries.generation = entries.generation.wrapping_add(1);
+            entries.witnesses.extend(&self.root, parent, None);
+        })
+    }
+
     /// Checks the disks, and adds new ones. `parent` and `written` are those of [`PoolWitnesses::extend`]. Calls must not overlap.
     pub fn update(&self, parent: &str, written: Option<&str>) -> Result<(), LedgerError> {
-        let (is_confirmed, mounts) = (self.is_confirmed(), self.mounts());
-        let before = self.read(is_confirmed).map_err(LedgerError::Incomplete)?;
-        let (lost, mut entries) = (self.lost_disk(&before, &mounts), before.clone());
-        entries.interrupted = entries.interrupted.or_else(|| lost.clone());
+        self.change(|entries| entries.witnesses.extend(&self.root, parent, written))
+    }
+
+    /// Applies `extend` if the pool is complete, and otherwise records the loss.
+    fn change(&self, extend: impl FnOnce(&mut LedgerEntries)) -> Result<(), LedgerError> {
+        let ((before, confirmation), mounts) =
+            (self.effective().map_err(LedgerError::Incomplete)?, self.mounts());
+        let mut entries = before.clone();
+        entries.interrupted = entries.interrupted.or_else(|| self.lost_disk(&before, &mounts));
         if entries.interrupted.is_none() {
             entries.mounts.extend(mounts);
-            entries.witnesses.extend(&self.root, parent, written);
+            extend(&mut entries);
         }
         let is_stored = entries == before || self.write(&entries).is_ok();
-        let is_consumed = !is_confirmed || RealDisk.remove(&self.confirmation()).is_ok();
-        match self.describe(lost, entries.interrupted) {
+        if let Some(confirmation) = confirmation {
+            // If it stays, the new generation makes it void.
+            let _ = RealDisk.remove(&confirmation);
+        }
+        match self.describe(&entries, None) {
             Some(problem) => Err(LedgerError::Incomplete(problem)),
-            None if is_stored && is_consumed && !entries.witnesses.is_empty() => Ok(()),
+            None if is_stored && !entries.witnesses.is_empty() => Ok(()),
             None if self.identity.try_exists().is_ok_and(|exists| !exists) => {
                 Err(LedgerError::Incomplete("its identity file is gone: is its disk mounted?".to_owned()))
             }
@@ -91,8 +118,8 @@ impl PoolLedger {
         }
     }
 
-    fn confirmation(&self) -> PathBuf {
-        self.root.join(CONFIRMATION)
+    fn confirmation(&self, generation: u64) -> PathBuf {
+        self.root.join(format!("{CONFIRMATION}{generation}"))
     }
 
     fn mounts(&self) -> BTreeSet<String> {
@@ -102,14 +129,14 @@ impl PoolLedger {
     /// Returns the first disk of the entries that the pool lacks. A container has no `mounts`.
     fn lost_disk(&self, entries: &LedgerEntries, mounts: &BTreeSet<String>) -> Option<String> {
         let unmounted = entries.mounts.difference(mounts).next().filter(|_| !mounts.is_empty());
-        unmounted.cloned().or_else(|| entries.witnesses.changed_branch(&self.root).map(str::to_owned))
+        entries.witnesses.changed_branch(&self.root).map(str::to_owned).or_else(|| unmounted.cloned())
     }
 
-    fn describe(&self, lost: Option<String>, interrupted: Option<String>) -> Option<String> {
-        let confirm = format!("create the file {}", self.confirmation().display());
+    fn describe(&self, entries: &LedgerEntries, lost: Option<String>) -> Option<String> {
+        let confirm = format!("create the file {}", self.confirmation(entries.generation).display());
         let for_good =
             format!("If it has left the pool for good, {confirm}, and run `holdall job start scrub`");
-        Some(match (lost, interrupted) {
+        Some(match (lost, &entries.interrupted) {
             (None, None) => return None,
             (Some(disk), None) => format!(
                 "its pool lacks the disk that it had at {disk}; mount that disk, and then the pool. If a disk was mounted over files of the \
@@ -122,27 +149,41 @@ impl PoolLedger {
         })
     }
 
-    /// Returns the entries, of which a confirmation leaves none.
-    fn read(&self, is_confirmed: bool) -> Result<LedgerEntries, String> {
-        let Some(text) = attribute(&self.identity, ATTRIBUTE).filter(|_| !is_confirmed) else {
-            return Ok(LedgerEntries::default());
-        };
-        serde_json::from_str(&text).map_err(|_| {
-            let confirmation = self.confirmation();
-            format!(
+    /// Returns the entries that apply, and the confirmation that has removed the stored ones.
+    fn effective(&self) -> Result<(LedgerEntries, Option<PathBuf>), String> {
+        let stored = self.read();
+        let generation = stored.as_ref().map_or(0, |entries| entries.generation);
+        let confirmation = self.confirmation(generation);
+        match (stored, confirmation.exists()) {
+            (_, true) => Ok((
+                LedgerEntries { generation: generation.wrapping_add(1), ..LedgerEntries::default() },
+                Some(confirmation),
+            )),
+            (Some(entries), false) => Ok((entries, None)),
+            (None, false) => Err(format!(
                 "the record of its pool is damaged; check that all disks are mounted, and create the file {}",
                 confirmation.display()
-            )
-        })
+            )),
+        }
+    }
+
+    /// Returns `None` if the attribute is damaged.
+    fn read(&self) -> Option<LedgerEntries> {
+        let Some(value) = attribute(&self.identity, ATTRIBUTE) else { return Some(LedgerEntries::default()) };
+        let mut plain = Vec::new();
+        ZlibDecoder::new(value.as_slice()).take(PLAIN_BYTES_MAX).read_to_end(&mut plain).ok()?;
+        serde_json::from_slice(&plain).ok()
     }
 
     fn write(&self, entries: &LedgerEntries) -> io::Result<()> {
-        rustix::fs::setxattr(
-            &self.identity,
-            ATTRIBUTE,
-            &serde_json::to_vec(entries)?,
-            rustix::fs::XattrFlags::empty(),
-        )?;
+        let mut encoder = ZlibEncoder::new(Vec::new(), Compression::best());
+        encoder.write_all(&serde_json::to_vec(entries)?)?;
+        rustix::fs::setxattr(&self.identity, ATTRIBUTE, &encoder.finish()?, rustix::fs::XattrFlags::empty())?;
         RealDisk.open(&self.identity)?.sync()
     }
+}
+
+/// Returns whether a name in a volume is that of a witness or of a confirmation.
+pub fn is_pool_marker(name: &str) -> bool {
+    name.starts_with(WITNESS) || name.starts_with(CONFIRMATION)
 }

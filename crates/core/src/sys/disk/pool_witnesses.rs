@@ -1,10 +1,12 @@
 //! Recognizes the disks that have the files of a folder on a pool, also from a container, which cannot examine the branches.
 //!
-//! The witnesses of a branch are some directories that it has, and that its bare mount point or another disk would lack. A write
-//! creates its directory on whichever branch it reaches, so the witnesses must be checked before each write, and extended after it.
+//! The witnesses of a branch are what its bare mount point or another disk would lack:
+//! - An empty file with a random name. It can be placed only on a branch that receives writes.
+//! - Some directories. A write creates its directory on whichever branch it reaches, so they must be checked before each write.
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
+use std::io;
 use std::path::Path;
 
 use serde::Deserialize;
@@ -12,11 +14,17 @@ use serde::Serialize;
 
 use super::Disk as _;
 use super::FileSystemId;
+use super::NewFile;
 use super::RealDisk;
 use super::pool::branch_copies;
+use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::random_text;
+
+/// Beginning of the name of a witness file.
+pub(super) const WITNESS: &str = ".holdall-disk-";
 
 /// Number of directories by which a branch is recognized.
-const WITNESSES_MAX: usize = 4;
+const DIRECTORIES_MAX: usize = 4;
 
 /// The witnesses of each branch that has a folder, by the path of the folder there.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,6 +34,8 @@ pub struct PoolWitnesses(BTreeMap<String, BranchWitnesses>);
 struct BranchWitnesses {
     /// Set if a server could examine the branch.
     file_system: Option<FileSystemId>,
+    /// The name of the file, which is directly in the folder. A script may have moved it to another branch.
+    file: Option<String>,
     /// Paths below the folder. The server never deletes these directories.
     directories: BTreeSet<String>,
 }
@@ -41,7 +51,7 @@ impl PoolWitnesses {
         };
         let is_changed = |(branch, known): &(&String, &BranchWitnesses)| {
             let now = FileSystemId::of(Path::new(branch));
-            // On the same disk, a script may have moved the files to another branch.
+            // On the same disk, a script may have deleted empty directories.
             if known.file_system.is_some_and(|id| id.is_same_as(now)) {
                 return false;
             }
@@ -49,37 +59,39 @@ impl PoolWitnesses {
             let is_replaced =
                 known.file_system.is_some() && known.file_system != now && Path::new(branch).exists();
             is_replaced && known.directories.is_empty()
+                || known.file.as_ref().is_some_and(|file| branch_copies(&folder.join(file)).is_empty())
                 || !has(branch, "")
                 || !known.directories.iter().all(|directory| has(branch, directory))
         };
         self.0.iter().find(is_changed).map(|(branch, _)| branch.as_str())
     }
 
-    /// Adds the branches that have the folder now. Their witnesses are the directory of a new file, and the directories in `parent`.
+    /// Adds the branches that have the folder now, and their witnesses. `parent` is the subfolder whose directories have hexadecimal
+    /// names, and `written` the path of a new file below the folder.
     pub fn extend(&mut self, folder: &Path, parent: &str, written: Option<&str>) {
-        let (known, mut directories) = (self.0.len(), Vec::from_iter(written.map(str::to_owned)));
+        let known = self.0.len();
         for copy in branch_copies(folder) {
             let id = Path::new(&copy).exists().then(|| FileSystemId::of(Path::new(&copy))).flatten();
             let branch = self.0.entry(copy).or_default();
             branch.file_system = id.or(branch.file_system);
         }
         if self.0.len() > known {
-            let names = RealDisk.list(&folder.join(parent)).unwrap_or_default();
+            let names = |path: &Path| RealDisk.list(path).unwrap_or_default().into_iter();
+            for file in names(folder).filter(|name| name.starts_with(WITNESS)) {
+                self.add_file(folder, &file);
+            }
             // A NAS adds directories of its own, and removes them.
-            let is_own = |name: &&String| name.bytes().all(|byte| byte.is_ascii_hexdigit());
-            directories.extend(names.iter().filter(is_own).map(|name| format!("{parent}/{name}")));
+            for name in
+                names(&folder.join(parent)).filter(|name| name.bytes().all(|byte| byte.is_ascii_hexdigit()))
+            {
+                self.add_directory(folder, &format!("{parent}/{name}"));
+            }
         }
-        for directory in directories {
-            let wanting = self.0.iter_mut().filter(|(_, known)| known.directories.len() < WITNESSES_MAX);
-            let mut copies = None;
-            for (branch, known) in wanting {
-                if has_copy(
-                    copies.get_or_insert_with(|| branch_copies(&folder.join(&directory))),
-                    branch,
-                    &directory,
-                ) {
-                    known.directories.insert(directory.clone());
-                }
+        if let Some((written, (directory, _))) = written.and_then(|path| Some((path, path.rsplit_once('/')?)))
+        {
+            self.add_directory(folder, directory);
+            if let Err(error) = self.place_file(folder, written) {
+                tracing::debug!(folder = %folder.display(), %error, "the witness of a branch cannot be created; the next write tries again");
             }
         }
     }
@@ -88,8 +100,52 @@ impl PoolWitnesses {
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
+
+    fn add_directory(&mut self, folder: &Path, directory: &str) {
+        let mut copies = None;
+        for (branch, known) in
+            self.0.iter_mut().filter(|(_, known)| known.directories.len() < DIRECTORIES_MAX)
+        {
+            if has_copy(
+                copies.get_or_insert_with(|| branch_copies(&folder.join(directory))),
+                branch,
+                directory,
+            ) {
+                known.directories.insert(directory.to_owned());
+            }
+        }
+    }
+
+    /// Makes a file the witness of its branch, unless that has one. Returns whether it did.
+    fn add_file(&mut self, folder: &Path, name: &str) -> bool {
+        self.branch_without_file(folder, name).map(|known| known.file = Some(name.to_owned())).is_some()
+    }
+
+    /// Creates a witness file if the branch of a new file has none. Beside that file, the pool is most likely to choose the same branch,
+    /// and a rename keeps it there.
+    fn place_file(&mut self, folder: &Path, written: &str) -> io::Result<()> {
+        if self.branch_without_file(folder, written).is_none() {
+            return Ok(());
+        }
+        let name = format!("{WITNESS}{}", random_text(&SystemEntropy, b"0123456789abcdef", 12));
+        let (beside, path) = (folder.join(written).with_file_name(&name), folder.join(&name));
+        let file = RealDisk.create(&beside, NewFile::default())?;
+        RealDisk.rename(&beside, &path).inspect_err(|_| drop(RealDisk.remove(&beside)))?;
+        file.sync()?;
+        if self.add_file(folder, &name) { Ok(()) } else { RealDisk.remove(&path) }
+    }
+
+    /// Returns a branch that has this path, but no witness file.
+    fn branch_without_file(&mut self, folder: &Path, path: &str) -> Option<&mut BranchWitnesses> {
+        let mut copies = None;
+        let mut wanting = self.0.iter_mut().filter(|(_, known)| known.file.is_none());
+        let found = wanting.find(|(branch, _)| {
+            has_copy(copies.get_or_insert_with(|| branch_copies(&folder.join(path))), branch, path)
+        });
+        found.map(|(_, known)| known)
+    }
 }
 
-fn has_copy(copies: &[String], branch: &str, directory: &str) -> bool {
-    copies.iter().any(|copy| Path::new(copy) == Path::new(branch).join(directory))
+fn has_copy(copies: &[String], branch: &str, path: &str) -> bool {
+    copies.iter().any(|copy| Path::new(copy) == Path::new(branch).join(path))
 }

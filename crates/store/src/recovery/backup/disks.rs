@@ -85,7 +85,23 @@ impl TargetFiles {
             }
             _ => None,
         };
-        lost.or(changed).map_or(Ok(()), |lost| refuse_without(&plan.name, &lost))
+        self.refuse_without(lost.or(changed)).await
+    }
+
+    /// Fails if there is a lost disk, and names the ways out.
+    async fn refuse_without(&self, lost: Option<String>) -> Result<(), RecoveryError> {
+        let (Self::Folder(root, _), Some(lost)) = (self, lost) else { return Ok(()) };
+        let for_good = match self.has(DESCRIPTION).await? {
+            true => "add --confirm-disks, and check each older backup with `holdall backup verify --id`",
+            false => {
+                "no backup there can be read any more; run `holdall backup remove`, and use a new folder"
+            }
+        };
+        refuse(format!(
+            "{}: its pool lacks the disk that it had at {lost}; mount that disk, and then the pool. If a disk was mounted over files of \
+             the backups, unmount it, and move them onto it. If it has left the pool for good, {for_good}",
+            root.display()
+        ))
     }
 
     /// Returns a plan that has only the present disks and backups of a pool.
@@ -106,18 +122,16 @@ impl TargetFiles {
         written: Option<&str>,
     ) -> Result<(), RecoveryError> {
         let Self::Folder(root, threads) = self else { return Ok(()) };
-        let (folder, witnesses) = (root.clone(), Arc::clone(witnesses));
-        let directory =
-            written.and_then(|name| name.rsplit_once('/')).map(|(directory, _)| directory.to_owned());
+        let (folder, witnesses, written) = (root.clone(), Arc::clone(witnesses), written.map(str::to_owned));
         let update = move || {
             let mut witnesses = witnesses.lock();
             let changed = witnesses.changed_branch(&folder).map(str::to_owned);
             if changed.is_none() {
-                witnesses.extend(&folder, PARTS, directory.as_deref());
+                witnesses.extend(&folder, PARTS, written.as_deref());
             }
             changed
         };
-        threads.run(update).await?.map_or(Ok(()), |lost| refuse_without(&root.display().to_string(), &lost))
+        self.refuse_without(threads.run(update).await?).await
     }
 
     /// Prepares a backup on a pool, and returns the witnesses for its writes. A plan of an earlier release, or of a folder that has moved to
@@ -189,11 +203,4 @@ impl TargetFiles {
             ),
         })
     }
-}
-
-fn refuse_without(target: &str, lost: &str) -> Result<(), RecoveryError> {
-    refuse(format!(
-        "{target}: its pool lacks the disk that it had at {lost}; mount that disk, and then the pool. If a disk was mounted over files of \
-         the backups, unmount it, and move them onto it. If it has left the pool for good, add --confirm-disks, and verify the older backups"
-    ))
 }

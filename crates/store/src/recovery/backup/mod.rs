@@ -241,7 +241,11 @@ impl Backups<'_> {
                 add_omission(plan, unlocked);
             }
         }
-        let oldest = pruned.map_err(|error| format!("old backups were not deleted: {error}"))?;
+        let oldest = pruned.map_err(|error| {
+            let is_damage = matches!(error, RecoveryError::Damaged { .. });
+            let advice = "; find the damaged backup with `holdall backup verify --id`, and remove it with `holdall backup delete`";
+            format!("old backups were not deleted: {error}{}", if is_damage { advice } else { "" })
+        })?;
         Ok(self.narrow_span(&repository, oldest).await?)
     }
 

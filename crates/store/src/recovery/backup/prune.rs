@@ -115,16 +115,7 @@ impl Repository {
         }
         let mut used = UsedFiles::default();
         for id in self.backup_ids().await? {
-            let added =
-                async { self.add_used(&mut used, &self.get(&format!("{MANIFESTS}/{id}")).await?).await };
-            match added.await {
-                Err(error @ RecoveryError::Damaged { .. }) => {
-                    return refuse(format!(
-                        "{error}; `holdall backup delete TARGET --id {id}` deletes that backup"
-                    ));
-                }
-                added => added?,
-            }
+            self.add_used(&mut used, &self.get(&format!("{MANIFESTS}/{id}")).await?).await?;
         }
         self.files.delete(CHECKPOINT).await?;
         self.delete_unused_parts(used.references.into_values().collect(), store).await?;
