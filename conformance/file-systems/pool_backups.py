@@ -110,6 +110,9 @@ def hidden_branches(_: None) -> None:
             # A confirmation includes the branches that its own backup reaches.
             backup("ba", "is complete", "--confirm-disks")
             backup("ba", "is complete")
+            # Without its witness file, a disk could be a mount point with some directories.
+            shutil.move(next(folder.glob("b/backups/.holdall-disk-*")), folder / "a/backups")
+            backup("ba", f"{folder}/b/backups may be in a bare mount point")
 
 
 @check("a disk that leaves a pool during a backup fails it and the next one, in a container too")

@@ -100,6 +100,23 @@ def disk_leaves_running_server(_: None) -> None:
             volume.compare()
 
 
+@check("no upload is acknowledged after the disk with the identity file has left the pool")
+def identity_leaves_running_server(_: None) -> None:
+    with disks("a", "b") as folder, disk(folder, "a"), contextlib.ExitStack() as second:
+        volume = SpreadVolume(folder)
+        second.enter_context(disk(folder, "b"))
+        with volume.pooled("ba"):
+            volume.server.start()
+            equal(volume.put(3), 3, "the uploads")
+            # With the directories on both disks, the pool can create a file in the bare mount point.
+            shutil.copytree(folder / "b/data/blobs", folder / "a/data/blobs", copy_function=lambda _source, _target: None)
+            second.close()
+            equal(volume.put(1), 0, "the uploads without the disk")
+        with disk(folder, "b"), volume.pooled("ba"):
+            volume.server.start()
+            volume.compare()
+
+
 @check("a disk that is mounted over another is noticed, and a container misses a disk that only the host has seen")
 def disk_replaced_on_host(_: None) -> None:
     with disks("a", "b", "spare") as folder, disk(folder, "a"):

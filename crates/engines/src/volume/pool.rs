@@ -40,7 +40,7 @@ impl Volume {
 
     /// Begins to record the disks of the volume's pool, if it is on one.
     pub(super) fn watch_pool(&mut self) {
-        let Some(ledger) = PoolLedger::of(&self.root.join(identity::NAME)) else { return };
+        let Some(mut ledger) = PoolLedger::of(&self.root.join(identity::NAME)) else { return };
         // The disk that an operator has given up may have had the only copy of a directory.
         let is_confirmed = ledger.is_confirmed();
         for number in (0..=u8::MAX).filter(|_| is_confirmed) {

@@ -37,6 +37,8 @@ const PLAIN_BYTES_MAX: u64 = 1 << 20;
 pub struct PoolLedger {
     root: PathBuf,
     identity: PathBuf,
+    /// The entries after the last change. They outlast the disk of the identity file.
+    current: Option<LedgerEntries>,
 }
 
 /// The reason why a ledger was not brought up to date.
@@ -64,7 +66,7 @@ impl PoolLedger {
     /// Returns the ledger of the volume with this identity file, if it is on a pool.
     pub fn of(identity: &Path) -> Option<Self> {
         let root = identity.parent().filter(|root| is_on_pool(root))?;
-        Some(Self { root: root.to_owned(), identity: identity.to_owned() })
+        Some(Self { root: root.to_owned(), identity: identity.to_owned(), current: None })
     }
 
     /// Returns whether an operator has accepted the pool as it is now.
@@ -81,41 +83,43 @@ impl PoolLedger {
     }
 
     /// Like [`Self::update`], when a server begins to use the volume.
-    pub fn begin(&self, parent: &str) -> Result<(), LedgerError> {
-        self.change(|entries| {
+    pub fn begin(&mut self, parent: &str) -> Result<(), LedgerError> {
+        self.change(|entries, root| {
             entries.generation = entries.generation.wrapping_add(1);
-            entries.witnesses.extend(&self.root, parent, None);
-        })
+            entries.witnesses.extend(root, parent, None);
+        })?;
+        self.current.iter().for_each(|entries| entries.witnesses.remove_replaced(&self.root));
+        Ok(())
     }
 
-    /// Checks the disks, and adds new ones. `parent` and `written` are those of [`PoolWitnesses::extend`]. Calls must not overlap.
-    pub fn update(&self, parent: &str, written: Option<&str>) -> Result<(), LedgerError> {
-        self.change(|entries| entries.witnesses.extend(&self.root, parent, written))
+    /// Checks the disks, and adds new ones. `parent` and `written` are those of [`PoolWitnesses::extend`].
+    pub fn update(&mut self, parent: &str, written: Option<&str>) -> Result<(), LedgerError> {
+        self.change(|entries, root| entries.witnesses.extend(root, parent, written))
     }
 
     /// Applies `extend` if the pool is complete, and otherwise records the loss.
-    fn change(&self, extend: impl FnOnce(&mut LedgerEntries)) -> Result<(), LedgerError> {
-        let ((before, confirmation), mounts) =
+    fn change(&mut self, extend: impl FnOnce(&mut LedgerEntries, &Path)) -> Result<(), LedgerError> {
+        let ((mut entries, confirmation), mounts) =
             (self.effective().map_err(LedgerError::Incomplete)?, self.mounts());
-        let mut entries = before.clone();
-        entries.interrupted = entries.interrupted.or_else(|| self.lost_disk(&before, &mounts));
+        if entries.interrupted.is_none() {
+            entries.interrupted = self.lost_disk(&entries, &mounts);
+        }
         if entries.interrupted.is_none() {
             entries.mounts.extend(mounts);
-            extend(&mut entries);
+            extend(&mut entries, &self.root);
         }
-        let is_stored = entries == before || self.write(&entries).is_ok();
-        if let Some(confirmation) = confirmation {
+        let is_stored = self.read().as_ref() == Some(&entries) || self.write(&entries).is_ok();
+        if let Some(confirmation) = confirmation.filter(|_| is_stored) {
             // If it stays, the new generation makes it void.
             let _ = RealDisk.remove(&confirmation);
         }
-        match self.describe(&entries, None) {
+        let result = match self.describe(&entries, None) {
             Some(problem) => Err(LedgerError::Incomplete(problem)),
             None if is_stored && !entries.witnesses.is_empty() => Ok(()),
-            None if self.identity.try_exists().is_ok_and(|exists| !exists) => {
-                Err(LedgerError::Incomplete("its identity file is gone: is its disk mounted?".to_owned()))
-            }
             None => Err(LedgerError::Unrecorded),
-        }
+        };
+        self.current = Some(entries);
+        result
     }
 
     fn confirmation(&self, generation: u64) -> PathBuf {
@@ -140,18 +144,18 @@ impl PoolLedger {
             (None, None) => return None,
             (Some(disk), None) => format!(
                 "its pool lacks the disk that it had at {disk}; mount that disk, and then the pool. If a disk was mounted over files of the \
-                 volume, unmount it, and move them onto it. {for_good}"
+                 volume, unmount it, and move them all onto it, hidden ones too. {for_good}"
             ),
             (_, Some(disk)) => format!(
                 "the disk at {disk} changed while the server was running, so its mount point may have files of the volume. Stop the server, \
-                 unmount the disk if it is mounted, and move any such files onto it. Then mount it, and {confirm}. {for_good}"
+                 unmount the disk if it is mounted, and move all such files onto it. Then mount it, and {confirm}. {for_good}"
             ),
         })
     }
 
     /// Returns the entries that apply, and the confirmation that has removed the stored ones.
     fn effective(&self) -> Result<(LedgerEntries, Option<PathBuf>), String> {
-        let stored = self.read();
+        let stored = self.current.clone().or_else(|| self.read());
         let generation = stored.as_ref().map_or(0, |entries| entries.generation);
         let confirmation = self.confirmation(generation);
         match (stored, confirmation.exists()) {

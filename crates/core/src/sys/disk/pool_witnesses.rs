@@ -26,6 +26,9 @@ pub(super) const WITNESS: &str = ".holdall-disk-";
 /// Number of directories by which a branch is recognized.
 const DIRECTORIES_MAX: usize = 4;
 
+/// Number of attempts to get a new file onto a certain branch. Some policies choose one at random.
+const PLACEMENTS_MAX: usize = 16;
+
 /// The witnesses of each branch that has a folder, by the path of the folder there.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PoolWitnesses(BTreeMap<String, BranchWitnesses>);
@@ -34,7 +37,7 @@ pub struct PoolWitnesses(BTreeMap<String, BranchWitnesses>);
 struct BranchWitnesses {
     /// Set if a server could examine the branch.
     file_system: Option<FileSystemId>,
-    /// The name of the file, which is directly in the folder. A script may have moved it to another branch.
+    /// The name of the file, which is directly in the folder. If a script moves it to another branch, the next write replaces it.
     file: Option<String>,
     /// Paths below the folder. The server never deletes these directories.
     directories: BTreeSet<String>,
@@ -96,9 +99,25 @@ impl PoolWitnesses {
         }
     }
 
+    /// Deletes the witness files that were replaced. These witnesses must be the stored ones, and the pool complete.
+    pub fn remove_replaced(&self, folder: &Path) {
+        let is_replaced = |name: &&String| {
+            name.starts_with(WITNESS) && self.0.values().all(|known| known.file.as_ref() != Some(name))
+        };
+        for name in RealDisk.list(folder).unwrap_or_default().iter().filter(is_replaced) {
+            // Such a file is empty, and the next call tries again.
+            let _ = RealDisk.remove(&folder.join(name));
+        }
+    }
+
     /// Returns whether no branch is known.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
+    }
+
+    /// Returns the name of the witness file of a branch.
+    pub fn file_of(&self, branch: &str) -> Option<&str> {
+        self.0.get(branch)?.file.as_deref()
     }
 
     fn add_directory(&mut self, folder: &Path, directory: &str) {
@@ -124,23 +143,31 @@ impl PoolWitnesses {
     /// Creates a witness file if the branch of a new file has none. Beside that file, the pool is most likely to choose the same branch,
     /// and a rename keeps it there.
     fn place_file(&mut self, folder: &Path, written: &str) -> io::Result<()> {
-        if self.branch_without_file(folder, written).is_none() {
-            return Ok(());
+        for _ in 0..PLACEMENTS_MAX {
+            if self.branch_without_file(folder, written).is_none() {
+                break;
+            }
+            let name = format!("{WITNESS}{}", random_text(&SystemEntropy, b"0123456789abcdef", 12));
+            let (beside, path) = (folder.join(written).with_file_name(&name), folder.join(&name));
+            let file = RealDisk.create(&beside, NewFile::default())?;
+            RealDisk.rename(&beside, &path).inspect_err(|_| drop(RealDisk.remove(&beside)))?;
+            file.sync()?;
+            if !self.add_file(folder, &name) {
+                RealDisk.remove(&path)?;
+            }
         }
-        let name = format!("{WITNESS}{}", random_text(&SystemEntropy, b"0123456789abcdef", 12));
-        let (beside, path) = (folder.join(written).with_file_name(&name), folder.join(&name));
-        let file = RealDisk.create(&beside, NewFile::default())?;
-        RealDisk.rename(&beside, &path).inspect_err(|_| drop(RealDisk.remove(&beside)))?;
-        file.sync()?;
-        if self.add_file(folder, &name) { Ok(()) } else { RealDisk.remove(&path) }
+        Ok(())
     }
 
-    /// Returns a branch that has this path, but no witness file.
+    /// Returns a branch that has this path, but not its witness file. A file that is missing altogether stays, as the proof of a loss.
     fn branch_without_file(&mut self, folder: &Path, path: &str) -> Option<&mut BranchWitnesses> {
-        let mut copies = None;
-        let mut wanting = self.0.iter_mut().filter(|(_, known)| known.file.is_none());
-        let found = wanting.find(|(branch, _)| {
-            has_copy(copies.get_or_insert_with(|| branch_copies(&folder.join(path))), branch, path)
+        let copies = branch_copies(&folder.join(path));
+        let has_moved = |branch: &str, file: &str| {
+            let copies = branch_copies(&folder.join(file));
+            !copies.is_empty() && !has_copy(&copies, branch, file)
+        };
+        let found = self.0.iter_mut().find(|(branch, known)| {
+            has_copy(&copies, branch, path) && known.file.as_ref().is_none_or(|file| has_moved(branch, file))
         });
         found.map(|(_, known)| known)
     }

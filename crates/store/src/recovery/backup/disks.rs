@@ -77,7 +77,9 @@ impl TargetFiles {
     /// Refuses a folder whose pool lacks a disk that it had at the last backup.
     async fn check_disks(&self, plan: &BackupPlan) -> Result<(), RecoveryError> {
         let disks = self.disks().await?.all();
-        let lost = plan.disks.iter().find(|disk| !disks.contains(disk)).map(|(lost, _)| lost.clone());
+        // The witnesses cover the branches that the server could not examine.
+        let mut examined = plan.disks.iter().filter(|(_, id)| id.is_some() || plan.witnesses.is_empty());
+        let lost = examined.find(|disk| !disks.contains(disk)).map(|(lost, _)| lost.clone());
         let changed = match self {
             Self::Folder(root, threads) if !plan.witnesses.is_empty() => {
                 let (root, witnesses) = (root.clone(), plan.witnesses.clone());
@@ -99,7 +101,7 @@ impl TargetFiles {
         };
         refuse(format!(
             "{}: its pool lacks the disk that it had at {lost}; mount that disk, and then the pool. If a disk was mounted over files of \
-             the backups, unmount it, and move them onto it. If it has left the pool for good, {for_good}",
+             the backups, unmount it, and move them all onto it, hidden ones too. If it has left the pool for good, {for_good}",
             root.display()
         ))
     }
@@ -148,6 +150,10 @@ impl TargetFiles {
                 plan.unconfirmed = self.doubt_about_earlier_backups().await?;
             }
             plan.disks = self.disks().await?.mounts;
+        }
+        if let (Self::Folder(root, threads), false) = (self, plan.witnesses.is_empty()) {
+            let (root, witnesses) = (root.clone(), plan.witnesses.clone());
+            threads.run(move || witnesses.remove_replaced(&root)).await?;
         }
         Ok(Some(Arc::new(Mutex::new(plan.witnesses.clone()))))
     }
@@ -203,4 +209,12 @@ impl TargetFiles {
             ),
         })
     }
+}
+
+/// Stores the witnesses of a backup, also of a failed one, whose files the next one reuses. A branch that needed a new witness file could
+/// be a bare mount point, so it counts as new.
+pub(super) fn keep_witnesses(plan: &mut BackupPlan, witnesses: Option<&Mutex<PoolWitnesses>>) {
+    let new = witnesses.map(|witnesses| witnesses.lock().clone()).unwrap_or_default();
+    let old = std::mem::replace(&mut plan.witnesses, new);
+    plan.disks.retain(|(branch, _)| old.file_of(branch) == plan.witnesses.file_of(branch));
 }

@@ -193,8 +193,11 @@ impl Backups<'_> {
         repository.raise_format().await?;
         repository.remove_known_damage().await?;
         let created = self.create(&repository, origin, throttle).await;
-        // The next backup reuses the files of a failed one, so their disks count too.
-        plan.witnesses = repository.witnesses.as_ref().map(|known| known.lock().clone()).unwrap_or_default();
+        disks::keep_witnesses(plan, repository.witnesses.as_deref());
+        if created.is_err() && repository.witnesses.is_some() {
+            // A lost disk explains any other error.
+            repository.files.check_pool(plan).await?;
+        }
         let manifest = match (created, collected) {
             (Err(error), Err(cause)) if target::is_full(&error) => {
                 return refuse(format!(
