@@ -100,21 +100,35 @@ def disk_leaves_running_server(_: None) -> None:
             volume.compare()
 
 
-@check("no upload is acknowledged after the disk with the identity file has left the pool")
+@check("the loss of the disk with the identity file is noticed by an upload or a stop, and remembered")
 def identity_leaves_running_server(_: None) -> None:
     with disks("a", "b") as folder, disk(folder, "a"), contextlib.ExitStack() as second:
         volume = SpreadVolume(folder)
         second.enter_context(disk(folder, "b"))
-        with volume.pooled("ba"):
-            volume.server.start()
-            equal(volume.put(3), 3, "the uploads")
-            # With the directories on both disks, the pool can create a file in the bare mount point.
-            shutil.copytree(folder / "b/data/blobs", folder / "a/data/blobs", copy_function=lambda _source, _target: None)
-            second.close()
-            equal(volume.put(1), 0, "the uploads without the disk")
-        with disk(folder, "b"), volume.pooled("ba"):
-            volume.server.start()
-            volume.compare()
+        for order in ("ba", "ab"):
+            with volume.pooled(order):
+                volume.server.start()
+                equal(volume.put(3), 3, "the uploads")
+        # With the directories on both disks, the pool can create a file in the bare mount point.
+        shutil.copytree(folder / "b/data/blobs", folder / "a/data/blobs", copy_function=lambda _source, _target: None, dirs_exist_ok=True)
+        for uploads in (1, 0):
+            with volume.pooled("ba"):
+                volume.server.start()
+                second.close()
+                if uploads:
+                    equal(volume.put(uploads), 0, "the uploads without the disk")
+                else:
+                    volume.server.stop()
+            with disk(folder, "b", "aside"):
+                if (folder / "b/data").exists():
+                    shutil.copytree(folder / "b/data", folder / "aside/data", dirs_exist_ok=True)
+                    shutil.rmtree(folder / "b/data")
+            second.enter_context(disk(folder, "b"))
+            with volume.pooled("ba"):
+                true("changed while the server was running" in refusal(volume.server), volume.server.last_words())
+                confirm(volume.server)
+                volume.server.start()
+                volume.compare()
 
 
 @check("a disk that is mounted over another is noticed, and a container misses a disk that only the host has seen")

@@ -34,6 +34,7 @@ pub mod vote;
 
 use crate::server::Error;
 use holdall_core::config::Config;
+use holdall_core::sys::disk::advice_on_hidden_files;
 use holdall_engines::volume::Volume;
 
 use blobs::BlobCheck;
@@ -157,6 +158,7 @@ fn no_replica(opened: &LockedDeployment, findings: Findings) -> String {
         (false, _) => format!("no metadata replica can be read: {}", reasons.join("; ")),
     };
     format!(
-        "{what}. The last resort is holdall metadata rebuild; docs/guides/recovery.md describes what it loses"
+        "{what}. {}The last resort is holdall metadata rebuild; docs/guides/recovery.md describes what it loses",
+        advice_on_hidden_files(&opened.replicas)
     )
 }

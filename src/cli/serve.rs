@@ -280,9 +280,10 @@ fn serve(
     });
     let Some(waited) = waited else { return Ok(Ending::Stop) };
     waited.context("the server could not start")?;
+    let volumes = config.storage.volumes.clone();
     let started = if is_trial { server::start_trial(config) } else { server::start_serving(config) };
     let (running, startup_message) =
-        started.map_err(server::Error::with_remedy).context("the server could not start")?;
+        started.map_err(|error| error.with_remedy(&volumes)).context("the server could not start")?;
     address_file::write(&settings.2, &running, startup_message.credentials_file());
     let mut settings = SettingsReloader::new(settings, log.clone(), running.live_settings.clone());
     tracing::info!("{}", startup_message.copies());

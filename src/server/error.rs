@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use super::plan::PlanError;
+use holdall_core::sys::disk::advice_on_hidden_files;
 
 /// Reason why the server cannot start.
 #[derive(Debug, thiserror::Error)]
@@ -60,14 +61,15 @@ pub enum Error {
 
 impl Error {
     /// Adds the remedies to an error that damaged metadata may have caused.
-    pub(crate) fn with_remedy(self) -> Self {
+    pub(crate) fn with_remedy(self, volumes: &[PathBuf]) -> Self {
         match &self {
             Self::Metadata(error) | Self::Store(holdall_store::store::Error::Metadata(error))
                 if error.may_need_recovery() =>
             {
                 Self::Other(format!(
-                    "{self}. `holdall check` shows the state of the metadata. If it is damaged, restore a backup (docs/guides/backup.md), \
-                     or see docs/guides/recovery.md"
+                    "{self}. {}`holdall check` shows the state of the metadata. If it is damaged, restore a backup (docs/guides/backup.md), \
+                     or see docs/guides/recovery.md",
+                    advice_on_hidden_files(volumes)
                 ))
             }
             _ => self,

@@ -9,7 +9,7 @@ fn only_damaged_metadata_leads_to_the_manual_of_recovery() {
         for error in
             [Error::Metadata(error.clone()), Error::Store(holdall_store::store::Error::Metadata(error))]
         {
-            assert_eq!(error.with_remedy().to_string().contains("docs/guides/recovery.md"), is_damage);
+            assert_eq!(error.with_remedy(&[]).to_string().contains("docs/guides/recovery.md"), is_damage);
         }
     }
 }

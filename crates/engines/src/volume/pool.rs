@@ -27,6 +27,13 @@ pub(super) struct WatchedPool {
     is_unrecorded: AtomicBool,
 }
 
+impl Drop for WatchedPool {
+    /// Records a loss that no check has seen yet. The metadata writes files until it is closed, and may have put some into the mount point.
+    fn drop(&mut self) {
+        let _ = self.ledger.get_mut().update(PARTS, None);
+    }
+}
+
 impl Volume {
     /// Returns why a directory on a pool must not be used. Nothing is written.
     #[doc(hidden)]

@@ -40,6 +40,7 @@ pub use minio_data::danger_inside;
 pub use minio_data::minio_data_around;
 pub use minio_data::resolve_links;
 pub use pool::PoolDisks;
+pub use pool::advice_on_hidden_files;
 pub use pool::branch_copies;
 pub use pool::conflicting_copies;
 pub use pool::is_on_pool;

@@ -57,6 +57,17 @@ pub fn unmounted_branch(path: &Path) -> Option<String> {
     ))
 }
 
+/// Returns the sentence that must precede any advice about missing metadata if a volume is on a pool, and otherwise nothing.
+pub fn advice_on_hidden_files(volumes: &[PathBuf]) -> &'static str {
+    match volumes.iter().any(|volume| is_on_pool(volume)) {
+        true => {
+            "On a pool, first unmount each disk and look into its mount point: missing files may be hidden there, and must be moved onto \
+             the disk (docs/reference/volumes.md). "
+        }
+        false => "",
+    }
+}
+
 /// The disks of the pool that contains a folder.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct PoolDisks {

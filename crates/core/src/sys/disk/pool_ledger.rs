@@ -1,7 +1,8 @@
 //! The disks that the pool of a volume has had, so that the volume is never used without one of them.
 //!
 //! The ledger is an extended attribute of the volume's identity file. A file of its own could be on the missing disk, whereas a volume
-//! whose identity file is missing is not used at all.
+//! whose identity file is missing is not used at all. If that disk leaves under a running server, the other files of the volume's directory
+//! take the attribute, so that the next start knows of the interruption.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -71,7 +72,7 @@ impl PoolLedger {
 
     /// Returns whether an operator has accepted the pool as it is now.
     pub fn is_confirmed(&self) -> bool {
-        self.confirmation(self.read().map_or(0, |entries| entries.generation)).exists()
+        self.confirmation(read(&self.identity).map_or(0, |entries| entries.generation)).exists()
     }
 
     /// Returns why the volume must not be used. Nothing is written.
@@ -108,7 +109,12 @@ impl PoolLedger {
             entries.mounts.extend(mounts);
             extend(&mut entries, &self.root);
         }
-        let is_stored = self.read().as_ref() == Some(&entries) || self.write(&entries).is_ok();
+        let store = |path: &Path| read(path).as_ref() == Some(&entries) || write(path, &entries).is_ok();
+        let is_stored = store(&self.identity);
+        if !is_stored && entries.interrupted.is_some() {
+            // One is enough, but some may be in the bare mount point.
+            self.neighbours().for_each(|path| _ = store(&path));
+        }
         if let Some(confirmation) = confirmation.filter(|_| is_stored) {
             // If it stays, the new generation makes it void.
             let _ = RealDisk.remove(&confirmation);
@@ -148,14 +154,14 @@ impl PoolLedger {
             ),
             (_, Some(disk)) => format!(
                 "the disk at {disk} changed while the server was running, so its mount point may have files of the volume. Stop the server, \
-                 unmount the disk if it is mounted, and move all such files onto it. Then mount it, and {confirm}. {for_good}"
+                 unmount the disk if it is mounted, and move all such files onto it, replacing those of the same name. Then mount it, and {confirm}. {for_good}"
             ),
         })
     }
 
     /// Returns the entries that apply, and the confirmation that has removed the stored ones.
     fn effective(&self) -> Result<(LedgerEntries, Option<PathBuf>), String> {
-        let stored = self.current.clone().or_else(|| self.read());
+        let stored = self.current.clone().or_else(|| self.stored());
         let generation = stored.as_ref().map_or(0, |entries| entries.generation);
         let confirmation = self.confirmation(generation);
         match (stored, confirmation.exists()) {
@@ -171,20 +177,32 @@ impl PoolLedger {
         }
     }
 
-    /// Returns `None` if the attribute is damaged.
-    fn read(&self) -> Option<LedgerEntries> {
-        let Some(value) = attribute(&self.identity, ATTRIBUTE) else { return Some(LedgerEntries::default()) };
-        let mut plain = Vec::new();
-        ZlibDecoder::new(value.as_slice()).take(PLAIN_BYTES_MAX).read_to_end(&mut plain).ok()?;
-        serde_json::from_slice(&plain).ok()
+    /// Returns the entries of the identity file, or the same generation with an interruption that only its neighbours know.
+    fn stored(&self) -> Option<LedgerEntries> {
+        let entries = read(&self.identity)?;
+        let is_later =
+            |other: &LedgerEntries| other.generation == entries.generation && other.interrupted.is_some();
+        Some(self.neighbours().filter_map(|path| read(&path)).find(is_later).unwrap_or(entries))
     }
 
-    fn write(&self, entries: &LedgerEntries) -> io::Result<()> {
-        let mut encoder = ZlibEncoder::new(Vec::new(), Compression::best());
-        encoder.write_all(&serde_json::to_vec(entries)?)?;
-        rustix::fs::setxattr(&self.identity, ATTRIBUTE, &encoder.finish()?, rustix::fs::XattrFlags::empty())?;
-        RealDisk.open(&self.identity)?.sync()
+    fn neighbours(&self) -> impl Iterator<Item = PathBuf> {
+        RealDisk.list(&self.root).unwrap_or_default().into_iter().map(|name| self.root.join(name))
     }
+}
+
+/// Returns `None` if the attribute is damaged.
+fn read(path: &Path) -> Option<LedgerEntries> {
+    let Some(value) = attribute(path, ATTRIBUTE) else { return Some(LedgerEntries::default()) };
+    let mut plain = Vec::new();
+    ZlibDecoder::new(value.as_slice()).take(PLAIN_BYTES_MAX).read_to_end(&mut plain).ok()?;
+    serde_json::from_slice(&plain).ok()
+}
+
+fn write(path: &Path, entries: &LedgerEntries) -> io::Result<()> {
+    let mut encoder = ZlibEncoder::new(Vec::new(), Compression::best());
+    encoder.write_all(&serde_json::to_vec(entries)?)?;
+    rustix::fs::setxattr(path, ATTRIBUTE, &encoder.finish()?, rustix::fs::XattrFlags::empty())?;
+    RealDisk.open(path)?.sync()
 }
 
 /// Returns whether a name in a volume is that of a witness or of a confirmation.

@@ -250,11 +250,13 @@ impl Membership {
 
 /// Checks a volume that was present.
 fn check_present(volume: &Volume) -> VolumeCheck {
+    if let Err(problem) = volume.check_pool(None) {
+        return VolumeCheck::Absent(problem);
+    }
     match VolumeIdentity::read(volume.disk().as_ref(), volume.root()) {
-        Ok(identity) if identity.volume_id == volume.id() => match volume.check_pool(None) {
-            Ok(()) => volume.space().map_or(VolumeCheck::Unknown, VolumeCheck::Present),
-            Err(problem) => VolumeCheck::Absent(problem),
-        },
+        Ok(identity) if identity.volume_id == volume.id() => {
+            volume.space().map_or(VolumeCheck::Unknown, VolumeCheck::Present)
+        }
         Ok(other) => VolumeCheck::Absent(format!("another volume is in its place: {}", other.volume_id)),
         Err(error) if matches!(error.kind(), VolumeErrorKind::Missing) => {
             VolumeCheck::Absent("its identity file is gone: is its disk mounted?".to_owned())
