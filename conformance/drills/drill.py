@@ -76,11 +76,11 @@ class Drill:
             strike()
             self.workload.end()
             self.ready_times.append(self.server.start())
+            if self.arguments.parity and not self.has_seen_shards:
+                self.has_seen_shards = self._has_shards()
             started = time.monotonic()
             keys = Inspection(self.workload).run()
             self.checked += keys
-            if self.arguments.parity and not self.has_seen_shards:
-                self.has_seen_shards = self._has_shards()
             print(f"cycle {cycle}: {self.workload.ledger.acknowledged - before} writes acknowledged, ready after "
                   f"{self.ready_times[-1] * 1000:.0f} ms, {keys} keys read in {time.monotonic() - started:.1f} s, "
                   f"{sum(self.workload.faults.values())} faults", flush=True)

@@ -121,6 +121,8 @@ class Writer:
         move = self.random.choices(names, weights)[0]
         if self.workload.budget <= 0 and move in ("put_large", "multipart"):
             move = "put_small"
+        if self.workload.sharded and (self.number, self.turn) == (0, 0):
+            move = "put_lasting"
         self.turn += 1
         self.workload.counts[move] += 1
         getattr(self, move)()
@@ -162,6 +164,12 @@ class Writer:
         key = self.random.choice(self.keys)
         exponents = (5.4, 6.6) if self.workload.sharded else (4.6, 6.4)
         identity, body = self._body(key, int(10 ** self.random.uniform(*exponents)))
+        self._send(key, identity, "PUT", (200,), body=body)
+
+    def put_lasting(self):
+        """Writes an object with shards that lasts until the crash. A fast cycle overwrites all others after it has spent its budget."""
+        key = f"once/{self.workload.cycle}/large"
+        identity, body = self._body(key, 4 * 1024 * 1024)
         self._send(key, identity, "PUT", (200,), body=body)
 
     def put_shared(self):
