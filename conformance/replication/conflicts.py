@@ -457,13 +457,18 @@ def lost_history(_: object) -> None:
         one.command("verify", target, "--repair", fails=True)
         equal(one.status()["healthy"], False, "healthy after a repair")
         equal(one.run("replication", "verify", target).returncode, 1, "the exit code of verify")
+        one.command("failures", target, "--drop")
+        is_repeated = False
 
-        def is_healthy_after_drop() -> bool:
-            one.command("failures", target, "--drop")
+        def is_healthy() -> bool:
+            nonlocal is_repeated
+            # If the lost copy is the witness, the server's own comparison can find the difference once more.
+            if not is_repeated and one.target()["differences"]:
+                one.command("failures", target, "--drop")
+                is_repeated = True
             return bool(one.status()["healthy"])
 
-        # If the lost copy is the witness, the server's own comparison can find the difference once more.
-        until("the status is healthy", is_healthy_after_drop)
+        until("the status is healthy", is_healthy)
 
 
 def impossible_keys(_: object) -> None:
