@@ -172,6 +172,39 @@ def metadata_given_up(_: None) -> None:
             volume.compare()
 
 
+@check("a disk that returns with the files of a volume is refused if the volume has begun anew")
+def disk_returns(_: None) -> None:
+    # The outdated disk has the identity file, or only part files.
+    for first, message in (("ba", "several identity files"), ("ab", "does not know")):
+        for is_on_host in (False, True):
+            with disks("a", "b") as folder, disk(folder, "a"), disk(folder, "b"):
+                volume = SpreadVolume(folder)
+                if is_on_host:
+                    volume.server.wrapper = []
+                for order in (first, "ab", "ba"):
+                    with volume.pooled(order):
+                        volume.server.start()
+                        equal(volume.put(3), 3, "the uploads")
+                begin_anew_on_a(volume)
+                for order in ("ab", "ba"):
+                    with volume.pooled(order):
+                        true(message in refusal(volume.server), volume.server.last_words())
+                (folder / "b/data").rename(folder / "b/outdated")
+                with volume.pooled("ba"):
+                    volume.server.start()
+                    volume.compare()
+
+
+def begin_anew_on_a(volume: SpreadVolume) -> None:
+    """Gives up the disk b, and stores objects in a new deployment with the same path."""
+    for name in ("a/data", "log.state"):
+        shutil.rmtree(volume.folder / name)
+    volume.objects.clear()
+    with volume.pooled("a"):
+        volume.server.start()
+        equal(volume.put(3), 3, "the uploads to the new volume")
+
+
 @check("a volume spreads over 24 disks with long names, and a container may see only one of them")
 def many_disks(_: None) -> None:
     names = [f"dev-disk-by-uuid-{uuid.uuid4()}" for _number in range(24)]

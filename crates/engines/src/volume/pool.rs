@@ -39,10 +39,10 @@ impl Volume {
     #[doc(hidden)]
     pub fn pool_problem(disk: &dyn Disk, root: &Path) -> Option<String> {
         let ledger = PoolLedger::of(&root.join(identity::NAME));
-        unmounted_branch(root).or_else(|| match ledger {
-            Some(ledger) if ledger.is_confirmed() => None,
-            ledger => ledger.and_then(|ledger| ledger.problem()).or_else(|| missing_directories(disk, root)),
-        })
+        let is_confirmed = ledger.as_ref().is_some_and(PoolLedger::is_confirmed);
+        unmounted_branch(root)
+            .or_else(|| ledger?.problem())
+            .or_else(|| missing_directories(disk, root).filter(|_| !is_confirmed))
     }
 
     /// Begins to record the disks of the volume's pool, if it is on one.
@@ -69,7 +69,7 @@ impl Volume {
         let updated = pool.ledger.lock().update(PARTS, written);
         pool.is_unrecorded.store(matches!(updated, Err(LedgerError::Unrecorded)), Ordering::Relaxed);
         match updated {
-            Err(LedgerError::Incomplete(problem)) => Err(problem),
+            Err(LedgerError::Unusable(problem)) => Err(problem),
             Ok(()) | Err(LedgerError::Unrecorded) => Ok(()),
         }
     }

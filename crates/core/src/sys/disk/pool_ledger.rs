@@ -22,6 +22,7 @@ use super::PoolDisks;
 use super::PoolWitnesses;
 use super::RealDisk;
 use super::pool::attribute;
+use super::pool::conflicting_copies;
 use super::pool::is_on_pool;
 use super::pool_witnesses::WITNESS;
 
@@ -46,7 +47,7 @@ pub struct PoolLedger {
 #[derive(Debug)]
 pub enum LedgerError {
     /// The volume must not be used, for this reason.
-    Incomplete(String),
+    Unusable(String),
     /// The pool hides its branches, or does not store the attribute.
     Unrecorded,
 }
@@ -78,7 +79,9 @@ impl PoolLedger {
     /// Returns why the volume must not be used. Nothing is written.
     pub fn problem(&self) -> Option<String> {
         match self.effective() {
-            Ok((entries, _)) => self.describe(&entries, self.lost_disk(&entries, &self.mounts())),
+            Ok((entries, _)) => self
+                .second_state(&entries)
+                .or_else(|| self.describe(&entries, self.lost_disk(&entries, &self.mounts()))),
             Err(problem) => Some(problem),
         }
     }
@@ -95,13 +98,22 @@ impl PoolLedger {
 
     /// Checks the disks, and adds new ones. `parent` and `written` are those of [`PoolWitnesses::extend`].
     pub fn update(&mut self, parent: &str, written: Option<&str>) -> Result<(), LedgerError> {
-        self.change(|entries, root| entries.witnesses.extend(root, parent, written))
+        // A new branch is stored before it gets a witness file. Otherwise it would look like a disk that has returned.
+        let mut is_new = false;
+        self.change(|entries, root| {
+            is_new = entries.witnesses.add_branches(root, parent);
+            entries.witnesses.add_written(root, written.filter(|_| !is_new));
+        })?;
+        if is_new { self.update(parent, written) } else { Ok(()) }
     }
 
     /// Applies `extend` if the pool is complete, and otherwise records the loss.
     fn change(&mut self, extend: impl FnOnce(&mut LedgerEntries, &Path)) -> Result<(), LedgerError> {
         let ((mut entries, confirmation), mounts) =
-            (self.effective().map_err(LedgerError::Incomplete)?, self.mounts());
+            (self.effective().map_err(LedgerError::Unusable)?, self.mounts());
+        if let Some(problem) = self.second_state(&entries) {
+            return Err(LedgerError::Unusable(problem));
+        }
         if entries.interrupted.is_none() {
             entries.interrupted = self.lost_disk(&entries, &mounts);
         }
@@ -120,7 +132,7 @@ impl PoolLedger {
             let _ = RealDisk.remove(&confirmation);
         }
         let result = match self.describe(&entries, None) {
-            Some(problem) => Err(LedgerError::Incomplete(problem)),
+            Some(problem) => Err(LedgerError::Unusable(problem)),
             None if is_stored && !entries.witnesses.is_empty() => Ok(()),
             None => Err(LedgerError::Unrecorded),
         };
@@ -140,6 +152,27 @@ impl PoolLedger {
     fn lost_disk(&self, entries: &LedgerEntries, mounts: &BTreeSet<String>) -> Option<String> {
         let unmounted = entries.mounts.difference(mounts).next().filter(|_| !mounts.is_empty());
         entries.witnesses.changed_branch(&self.root).map(str::to_owned).or_else(|| unmounted.cloned())
+    }
+
+    /// Describes the files of a disk that has returned after it was given up. The pool would merge them with the current ones, and may
+    /// show the outdated identity file and its ledger.
+    fn second_state(&self, entries: &LedgerEntries) -> Option<String> {
+        let rename = "If a disk has returned to the pool after it was given up, stop the server, and rename the volume's directory on that disk";
+        if let Some(copies) = conflicting_copies(&self.identity) {
+            let copies = copies.join(" and ");
+            return Some(format!(
+                "its pool has several identity files, {copies}. {rename}. If a script has duplicated files, delete the duplicates"
+            ));
+        }
+        // Another thread may have stored a new branch since the entries were read.
+        let returned = |entries: &LedgerEntries| entries.witnesses.returned_branch(&self.root);
+        let branch =
+            returned(entries).filter(|_| read(&self.identity).is_none_or(|now| returned(&now).is_some()))?;
+        Some(format!(
+            "{branch} has files that the record of its pool does not know. {rename}. If the volume lacks these files, and was neither replaced \
+             nor restored, create the file {} instead",
+            self.confirmation(entries.generation).display()
+        ))
     }
 
     fn describe(&self, entries: &LedgerEntries, lost: Option<String>) -> Option<String> {
