@@ -3,7 +3,9 @@
 import contextlib
 import os
 import pathlib
+import re
 import shutil
+import subprocess
 import uuid
 
 from checks import equal
@@ -193,6 +195,34 @@ def disk_returns(_: None) -> None:
                 with volume.pooled("ba"):
                     volume.server.start()
                     volume.compare()
+
+
+@check("the commands of the manual keep the current metadata on a disk that has returned")
+def returned_disk_has_tables(_: None) -> None:
+    manual = pathlib.Path("docs/reference/volumes.md").read_text()
+    (commands,) = re.findall(r"^    cd /mnt/c\n.*", manual, re.MULTILINE)
+    with disks("a", "b") as folder, disk(folder, "a"), disk(folder, "b"):
+        volume = SpreadVolume(folder)
+        for order in ("ba", "ab"):
+            with volume.pooled(order):
+                volume.server.start()
+                equal(volume.put(3), 3, "the uploads")
+        moment = max(file.stat().st_mtime_ns for file in folder.glob("b/data/**/*"))
+        begin_anew_on_a(volume)
+        with volume.pooled("a"):
+            volume.server.start()
+        # A flush between the return and the next check puts its tables on that disk.
+        tables = list(folder.glob("a/data/meta/*.sst"))
+        true(bool(tables), "the start has written no table")
+        for table in tables:
+            shutil.move(table, folder / "b/data/meta" / table.name)
+        with volume.pooled("ba"):
+            true("received since its return" in refusal(volume.server), volume.server.last_words())
+        script = commands.replace("/mnt/c", f"{folder}/b").replace("/mnt/a", f"{folder}/a")
+        subprocess.run(["sh", "-ec", script], env=os.environ | {"TIME": f"@{moment // 10**9}.{moment % 10**9:09}"}, check=True)
+        with volume.pooled("ba"):
+            volume.server.start()
+            volume.compare()
 
 
 def begin_anew_on_a(volume: SpreadVolume) -> None:

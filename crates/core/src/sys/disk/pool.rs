@@ -62,7 +62,7 @@ pub fn advice_on_hidden_files(volumes: &[PathBuf]) -> &'static str {
     match volumes.iter().any(|volume| is_on_pool(volume)) {
         true => {
             "On a pool, first unmount each disk and look into its mount point: missing files may be hidden there, and must be moved onto \
-             the disk (docs/reference/volumes.md). "
+             the disk. They can also be in a directory that you have renamed on a disk that has returned (docs/reference/volumes.md). "
         }
         false => "",
     }

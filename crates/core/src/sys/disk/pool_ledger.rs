@@ -157,7 +157,8 @@ impl PoolLedger {
     /// Describes the files of a disk that has returned after it was given up. The pool would merge them with the current ones, and may
     /// show the outdated identity file and its ledger.
     fn second_state(&self, entries: &LedgerEntries) -> Option<String> {
-        let rename = "If a disk has returned to the pool after it was given up, stop the server, and rename the volume's directory on that disk";
+        let rename = "If a disk has returned to the pool after it was given up, stop the server, copy any files that the disk has received since \
+                      its return to another one, and rename the volume's directory on it (docs/reference/volumes.md)";
         if let Some(copies) = conflicting_copies(&self.identity) {
             let copies = copies.join(" and ");
             return Some(format!(
@@ -177,8 +178,10 @@ impl PoolLedger {
 
     fn describe(&self, entries: &LedgerEntries, lost: Option<String>) -> Option<String> {
         let confirm = format!("create the file {}", self.confirmation(entries.generation).display());
-        let for_good =
-            format!("If it has left the pool for good, {confirm}, and run `holdall job start scrub`");
+        let for_good = format!(
+            "If it has left the pool for good, {confirm}, and run `holdall job start scrub`; if it had metadata, replace the volume or \
+             restore a backup instead (docs/reference/volumes.md)"
+        );
         Some(match (lost, &entries.interrupted) {
             (None, None) => return None,
             (Some(disk), None) => format!(
