@@ -197,6 +197,33 @@ def disk_returns(_: None) -> None:
                     volume.compare()
 
 
+@check("a disk with only outdated metadata is refused at a start, under a running server, and in the place of a newer disk")
+def metadata_returns(_: None) -> None:
+    with disks("a", "b", "new") as folder, disk(folder, "a"):
+        volume = SpreadVolume(folder)
+        with disk(folder, "b"):
+            with volume.pooled("ba"):
+                volume.server.start()
+            for path in set(folder.glob("b/data/*")) - {folder / "b/data/meta"}:
+                (shutil.rmtree if path.is_dir() else os.unlink)(path)
+            (folder / "a/data").mkdir(exist_ok=True)
+            begin_anew_on_a(volume)
+            with volume.pooled("ba"):
+                true("does not know" in refusal(volume.server), volume.server.last_words())
+            with volume.pooled("a"):
+                volume.server.start()
+                os.setxattr(folder / "pool/.mergerfs", "user.mergerfs.branches", f"+>{folder}/b".encode())
+                equal(volume.put(1), 0, "the uploads beside the outdated files")
+        with disk(folder, "new", "b"), volume.pooled("ba"):
+            volume.server.start()
+            volume.server.stop()
+        with disk(folder, "b"), volume.pooled("ba"):
+            true("lacks the disk" in refusal(volume.server), volume.server.last_words())
+        with disk(folder, "new", "b"), volume.pooled("ba"):
+            volume.server.start()
+            volume.compare()
+
+
 @check("the commands of the manual keep the current metadata on a disk that has returned")
 def returned_disk_has_tables(_: None) -> None:
     manual = pathlib.Path("docs/reference/volumes.md").read_text()

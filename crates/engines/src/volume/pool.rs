@@ -17,9 +17,6 @@ use crate::sys::disk::is_temporary;
 use crate::sys::disk::unmounted_branch;
 use crate::sys::machine::is_on_fuse;
 
-/// Subdirectory of a volume with the part files.
-const PARTS: &str = "blobs";
-
 /// The pool of a volume that this process has locked.
 pub(super) struct WatchedPool {
     ledger: Mutex<PoolLedger>,
@@ -30,7 +27,7 @@ pub(super) struct WatchedPool {
 impl Drop for WatchedPool {
     /// Records a loss that no check has seen yet. The metadata writes files until it is closed, and may have put some into the mount point.
     fn drop(&mut self) {
-        let _ = self.ledger.get_mut().update(PARTS, None);
+        let _ = self.ledger.get_mut().update(None);
     }
 }
 
@@ -56,7 +53,7 @@ impl Volume {
             }
         }
         // A loss persists, and is reported by the next check.
-        let is_unrecorded = AtomicBool::new(matches!(ledger.begin(PARTS), Err(LedgerError::Unrecorded)));
+        let is_unrecorded = AtomicBool::new(matches!(ledger.begin(), Err(LedgerError::Unrecorded)));
         self.pool = Some(WatchedPool { ledger: Mutex::new(ledger), is_unrecorded });
     }
 
@@ -66,7 +63,7 @@ impl Volume {
         let Some(pool) = &self.pool else { return Ok(()) };
         let path = written.map(|name| self.path(name));
         let written = path.as_ref().and_then(|path| path.strip_prefix(&self.root).ok()?.to_str());
-        let updated = pool.ledger.lock().update(PARTS, written);
+        let updated = pool.ledger.lock().update(written);
         pool.is_unrecorded.store(matches!(updated, Err(LedgerError::Unrecorded)), Ordering::Relaxed);
         match updated {
             Err(LedgerError::Unusable(problem)) => Err(problem),
@@ -84,7 +81,7 @@ impl Volume {
 /// Describes the directories for part files that a volume on FUSE lacks. This needs no ledger, and applies to any union file system.
 fn missing_directories(disk: &dyn Disk, root: &Path) -> Option<String> {
     let is_formatted = is_on_fuse(root) && !is_temporary(root) && VolumeIdentity::read(disk, root).is_ok();
-    let found = is_formatted.then(|| disk.list(&root.join(PARTS)).unwrap_or_default())?;
+    let found = is_formatted.then(|| disk.list(&root.join("blobs")).unwrap_or_default())?;
     let missing = (0..=u8::MAX).filter(|number| !found.contains(&format!("{number:02x}"))).count();
     (missing > 0).then(|| {
         format!(

@@ -12,6 +12,7 @@ mod medium;
 mod minio_data;
 mod pool;
 mod pool_ledger;
+mod pool_returns;
 mod pool_witnesses;
 mod private;
 mod real;

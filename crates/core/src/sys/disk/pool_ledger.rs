@@ -24,12 +24,18 @@ use super::RealDisk;
 use super::pool::attribute;
 use super::pool::conflicting_copies;
 use super::pool::is_on_pool;
+use super::pool_returns::FileTime;
+use super::pool_returns::has_outdated_files;
+use super::pool_returns::modified;
 use super::pool_witnesses::WITNESS;
 
 const ATTRIBUTE: &str = "user.holdall.pool";
 
 /// Beginning of the name of the file in a volume by which an operator accepts its pool as it is now.
 const CONFIRMATION: &str = "confirm-disks-";
+
+/// Subdirectory of a volume with the part files.
+const PARTS: &str = "blobs";
 
 /// Largest size of a ledger after decompression.
 const PLAIN_BYTES_MAX: u64 = 1 << 20;
@@ -57,11 +63,24 @@ pub enum LedgerError {
 struct LedgerEntries {
     /// End of the name of the next confirmation. It grows at each start, so that a file which a disk has hidden confirms no later loss.
     generation: u64,
+    /// The time of the last confirmation, or else of the identity file. All files of a disk that was given up are older.
+    since: FileTime,
     /// The mount points that a server could examine, also those without files of the volume.
     mounts: BTreeSet<String>,
     witnesses: PoolWitnesses,
     /// The disk that has left the pool while a server was using the volume.
     interrupted: Option<String>,
+}
+
+impl LedgerEntries {
+    fn add_witnesses(&mut self, root: &Path, written: Option<&str>) {
+        let has_new_branch = !self.witnesses.unknown_branches(root).is_empty();
+        self.witnesses.extend(root, PARTS, written);
+        // A branch may receive only metadata.
+        if has_new_branch {
+            self.witnesses.cover(root, "");
+        }
+    }
 }
 
 impl PoolLedger {
@@ -87,24 +106,18 @@ impl PoolLedger {
     }
 
     /// Like [`Self::update`], when a server begins to use the volume.
-    pub fn begin(&mut self, parent: &str) -> Result<(), LedgerError> {
+    pub fn begin(&mut self) -> Result<(), LedgerError> {
         self.change(|entries, root| {
             entries.generation = entries.generation.wrapping_add(1);
-            entries.witnesses.extend(root, parent, None);
+            entries.add_witnesses(root, None);
         })?;
         self.current.iter().for_each(|entries| entries.witnesses.remove_replaced(&self.root));
         Ok(())
     }
 
-    /// Checks the disks, and adds new ones. `parent` and `written` are those of [`PoolWitnesses::extend`].
-    pub fn update(&mut self, parent: &str, written: Option<&str>) -> Result<(), LedgerError> {
-        // A new branch is stored before it gets a witness file. Otherwise it would look like a disk that has returned.
-        let mut is_new = false;
-        self.change(|entries, root| {
-            is_new = entries.witnesses.add_branches(root, parent);
-            entries.witnesses.add_written(root, written.filter(|_| !is_new));
-        })?;
-        if is_new { self.update(parent, written) } else { Ok(()) }
+    /// Checks the disks, and adds new ones. `written` is the path of a new part file in the volume.
+    pub fn update(&mut self, written: Option<&str>) -> Result<(), LedgerError> {
+        self.change(|entries, root| entries.add_witnesses(root, written))
     }
 
     /// Applies `extend` if the pool is complete, and otherwise records the loss.
@@ -165,12 +178,14 @@ impl PoolLedger {
                 "its pool has several identity files, {copies}. {rename}. If a script has duplicated files, delete the duplicates"
             ));
         }
-        // Another thread may have stored a new branch since the entries were read.
-        let returned = |entries: &LedgerEntries| entries.witnesses.returned_branch(&self.root);
-        let branch =
-            returned(entries).filter(|_| read(&self.identity).is_none_or(|now| returned(&now).is_some()))?;
+        let mut unknown = entries
+            .witnesses
+            .unknown_branches(&self.root)
+            .into_iter()
+            .filter(|_| !entries.witnesses.is_empty());
+        let branch = unknown.find(|branch| has_outdated_files(&self.root, branch, PARTS, entries.since))?;
         Some(format!(
-            "{branch} has files that the record of its pool does not know. {rename}. If the volume lacks these files, and was neither replaced \
+            "{branch} has files that the record of its pool does not know. {rename}. If the volume needs these files, and was neither replaced \
              nor restored, create the file {} instead",
             self.confirmation(entries.generation).display()
         ))
@@ -202,7 +217,7 @@ impl PoolLedger {
         let confirmation = self.confirmation(generation);
         match (stored, confirmation.exists()) {
             (_, true) => Ok((
-                LedgerEntries { generation: generation.wrapping_add(1), ..LedgerEntries::default() },
+                LedgerEntries { generation: generation.wrapping_add(1), ..empty_since(&confirmation) },
                 Some(confirmation),
             )),
             (Some(entries), false) => Ok((entries, None)),
@@ -226,9 +241,14 @@ impl PoolLedger {
     }
 }
 
+/// Returns entries that begin at the time of a file.
+fn empty_since(file: &Path) -> LedgerEntries {
+    LedgerEntries { since: modified(file).unwrap_or_default(), ..LedgerEntries::default() }
+}
+
 /// Returns `None` if the attribute is damaged.
 fn read(path: &Path) -> Option<LedgerEntries> {
-    let Some(value) = attribute(path, ATTRIBUTE) else { return Some(LedgerEntries::default()) };
+    let Some(value) = attribute(path, ATTRIBUTE) else { return Some(empty_since(path)) };
     let mut plain = Vec::new();
     ZlibDecoder::new(value.as_slice()).take(PLAIN_BYTES_MAX).read_to_end(&mut plain).ok()?;
     serde_json::from_slice(&plain).ok()

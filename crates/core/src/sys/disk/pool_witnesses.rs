@@ -69,26 +69,14 @@ impl PoolWitnesses {
         self.0.iter().find(is_changed).map(|(branch, _)| branch.as_str())
     }
 
-    /// Returns the path of the folder on an unknown branch that has an unknown witness file, and so was in use before these witnesses.
-    pub(super) fn returned_branch(&self, folder: &Path) -> Option<String> {
-        let is_returned = |branch: &String| {
-            !self.0.contains_key(branch)
-                && self
-                    .unknown_files(folder)
-                    .any(|file| has_copy(&branch_copies(&folder.join(&file)), branch, &file))
-        };
-        branch_copies(folder).into_iter().find(is_returned).filter(|_| !self.is_empty())
+    /// Returns the paths of the folder on the branches that have no entry.
+    pub(super) fn unknown_branches(&self, folder: &Path) -> Vec<String> {
+        branch_copies(folder).into_iter().filter(|branch| !self.0.contains_key(branch)).collect()
     }
 
     /// Adds the branches that have the folder now, and their witnesses. `parent` is the subfolder whose directories have hexadecimal
     /// names, and `written` the path of a new file below the folder.
     pub fn extend(&mut self, folder: &Path, parent: &str, written: Option<&str>) {
-        self.add_branches(folder, parent);
-        self.add_written(folder, written);
-    }
-
-    /// The first half of [`Self::extend`]. Returns whether a branch is new.
-    pub(super) fn add_branches(&mut self, folder: &Path, parent: &str) -> bool {
         let known = self.0.len();
         for copy in branch_copies(folder) {
             let id = Path::new(&copy).exists().then(|| FileSystemId::of(Path::new(&copy))).flatten();
@@ -109,23 +97,26 @@ impl PoolWitnesses {
                 self.add_directory(folder, &format!("{parent}/{name}"));
             }
         }
-        self.0.len() > known
-    }
-
-    /// The second half of [`Self::extend`]. It puts no witness file on an unknown branch.
-    pub(super) fn add_written(&mut self, folder: &Path, written: Option<&str>) {
         if let Some((written, (directory, _))) = written.and_then(|path| Some((path, path.rsplit_once('/')?)))
         {
             self.add_directory(folder, directory);
-            if let Err(error) = self.place_file(folder, directory, written) {
-                tracing::debug!(folder = %folder.display(), %error, "the witness of a branch cannot be created; the next write tries again");
-            }
+            self.cover(folder, written);
+        }
+    }
+
+    /// Tries to create a witness file on the branches that have this path, and none yet. The empty path is that of the folder.
+    pub(super) fn cover(&mut self, folder: &Path, path: &str) {
+        if let Err(error) = self.place_file(folder, path) {
+            tracing::debug!(folder = %folder.display(), %error, "the witness of a branch cannot be created; the next write tries again");
         }
     }
 
     /// Deletes the witness files that were replaced. These witnesses must be the stored ones, and the pool complete.
     pub fn remove_replaced(&self, folder: &Path) {
-        for name in self.unknown_files(folder) {
+        let is_replaced = |name: &&String| {
+            name.starts_with(WITNESS) && self.0.values().all(|known| known.file.as_ref() != Some(name))
+        };
+        for name in RealDisk.list(folder).unwrap_or_default().iter().filter(is_replaced) {
             // Such a file is empty, and the next call tries again.
             let _ = RealDisk.remove(&folder.join(name));
         }
@@ -139,13 +130,6 @@ impl PoolWitnesses {
     /// Returns the name of the witness file of a branch.
     pub fn file_of(&self, branch: &str) -> Option<&str> {
         self.0.get(branch)?.file.as_deref()
-    }
-
-    /// Returns the names of the witness files in the folder that are none of these witnesses.
-    fn unknown_files(&self, folder: &Path) -> impl Iterator<Item = String> {
-        RealDisk.list(folder).unwrap_or_default().into_iter().filter(|name| {
-            name.starts_with(WITNESS) && self.0.values().all(|known| known.file.as_ref() != Some(name))
-        })
     }
 
     fn add_directory(&mut self, folder: &Path, directory: &str) {
@@ -165,13 +149,13 @@ impl PoolWitnesses {
 
     /// Creates a witness file if the branch of a new file has none. Beside that file, the pool is most likely to choose the same branch,
     /// and a rename keeps it there.
-    fn place_file(&mut self, folder: &Path, directory: &str, written: &str) -> io::Result<()> {
+    fn place_file(&mut self, folder: &Path, written: &str) -> io::Result<()> {
         for _ in 0..PLACEMENTS_MAX {
             if self.branch_without_file(folder, written).is_none() {
                 break;
             }
             let name = format!("{WITNESS}{}", random_text(&SystemEntropy, b"0123456789abcdef", 12));
-            let beside = format!("{directory}/{name}");
+            let beside = format!("{}{name}", written.trim_end_matches(|letter| letter != '/'));
             let path = folder.join(&beside);
             let file = RealDisk.create(&path, NewFile::default())?;
             let Some(known) = self.branch_without_file(folder, &beside) else {
@@ -199,6 +183,6 @@ impl PoolWitnesses {
     }
 }
 
-fn has_copy(copies: &[String], branch: &str, path: &str) -> bool {
+pub(super) fn has_copy(copies: &[String], branch: &str, path: &str) -> bool {
     copies.iter().any(|copy| Path::new(copy) == Path::new(branch).join(path))
 }
