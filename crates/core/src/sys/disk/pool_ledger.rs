@@ -185,8 +185,9 @@ impl PoolLedger {
             .filter(|_| !entries.witnesses.is_empty());
         let branch = unknown.find(|branch| has_outdated_files(&self.root, branch, PARTS, entries.since))?;
         Some(format!(
-            "{branch} has files that the record of its pool does not know. {rename}. If the volume needs these files, and was neither replaced \
-             nor restored, create the file {} instead",
+            "{branch} has files that the record of its pool does not know. If a mount point or the volume was renamed, or a script has \
+             moved files there, create the file {}. {rename}; but if the volume needs its files, and was neither replaced nor restored, create that \
+             file instead",
             self.confirmation(entries.generation).display()
         ))
     }
