@@ -27,6 +27,7 @@ use std::time::Duration;
 use std::time::Instant;
 
 use holdall::meta::Durability;
+use holdall_core::sys::entropy::given_seed;
 use rig::Outcome;
 use rig::Rig;
 use rig::Storage;
@@ -243,7 +244,7 @@ fn scenario(failpoint: &str, passes_max: u64, mut deployment: Deployment) {
             false => vec![(failpoint, true)],
         };
         for (failpoint, runs_jobs) in crashes {
-            let seed = crash * 7919 + passes_max + u64::from(volumes);
+            let seed = given_seed().unwrap_or(0) + crash * 7919 + passes_max + u64::from(volumes);
             let passes = rig::Random(seed << 3 | 1).below(passes_max + 1);
             let child = Child { directory: directory.path(), failpoint, passes, seed, deployment };
             acknowledged += child.run_until_crash(&mut known);

@@ -11,6 +11,8 @@ use std::panic::catch_unwind;
 use std::panic::resume_unwind;
 use std::path::Path;
 
+use holdall_core::sys::entropy::given_seed;
+
 type Target = fn(&[u8]) -> bool;
 
 /// Mutations of the seeds of one target: some seconds without optimisation.
@@ -112,7 +114,7 @@ fn fuzz(name: &str, target: Target) {
         assert!(try_input(name, target, seed), "the seed does not reach deep code: {}", file.display());
     }
     let inputs = std::env::var("HOLDALL_FUZZ_INPUTS").map_or(INPUTS, |count| count.parse().unwrap());
-    let mut mutator = Mutator { draws: 1, seeds };
+    let mut mutator = Mutator { draws: given_seed().unwrap_or(1), seeds };
     let deep = (0..inputs).filter(|_| try_input(name, target, &mutator.next())).count();
     println!("{deep} of {inputs} inputs got past the checks of their syntax");
     assert!(deep >= inputs / 200, "only {deep} of {inputs} inputs got past the checks of their syntax");

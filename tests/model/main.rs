@@ -127,7 +127,7 @@ fn setting(name: &str) -> Option<u64> {
 
 /// Returns the first seed, if the environment has one for the model or for all tests.
 fn chosen_seed() -> Option<u64> {
-    setting("HOLDALL_MODEL_SEED").or_else(|| setting("HOLDALL_TEST_SEED"))
+    setting("HOLDALL_MODEL_SEED").or_else(holdall_core::sys::entropy::given_seed)
 }
 
 /// Does runs with consecutive seeds until the number of operations is reached.

@@ -7,13 +7,13 @@ use crate::FAILPOINTS_IN_USE;
 use crate::block_on;
 use crate::for_each;
 use crate::is_long;
-use crate::rig::Random;
 use crate::rig::Storage;
 use crate::rig::client::Request;
 use crate::rig::model::Condition;
 use crate::rig::world::Shape;
 use crate::rig::world::Step;
 use crate::rig::world::World;
+use crate::seed_of_cut;
 use holdall::sys::disk::Lasts;
 
 const EIO: i32 = 5;
@@ -97,7 +97,7 @@ fn cut_at_each_operation(trace: &[usize], keeps: u64) -> usize {
         let mut states = 0;
         for keep in 0..keeps {
             for at in 1.. {
-                let seed = Random((at as u64) << 8 | keep << 1 | 1).next();
+                let seed = seed_of_cut(at, keep);
                 if !run_with_power_cut(&mut world, trace, at, seed).await {
                     break;
                 }

@@ -23,6 +23,12 @@ fn is_long() -> bool {
     std::env::var("HOLDALL_SWEEP").is_ok_and(|mode| mode == "long")
 }
 
+/// Returns the seed that decides which unsynced data a power cut at this operation keeps.
+fn seed_of_cut(at: usize, variant: u64) -> u64 {
+    let given = holdall_core::sys::entropy::given_seed().unwrap_or(0);
+    rig::Random(given.rotate_left(32) ^ ((at as u64) << 8 | variant << 1) | 1).next()
+}
+
 /// Number of parallel tests. They mostly wait for threads of the store.
 const PARALLEL_TESTS: usize = 4;
 

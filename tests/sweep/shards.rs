@@ -11,7 +11,6 @@ use crate::FAILPOINTS_IN_USE;
 use crate::block_on;
 use crate::for_each;
 use crate::is_long;
-use crate::rig::Random;
 use crate::rig::SHARDS_FROM;
 use crate::rig::Storage;
 use crate::rig::client::Request;
@@ -21,6 +20,7 @@ use crate::rig::world::Comparison;
 use crate::rig::world::Shape;
 use crate::rig::world::Step;
 use crate::rig::world::World;
+use crate::seed_of_cut;
 
 const EIO: i32 = 5;
 
@@ -129,7 +129,7 @@ impl Case {
         let mut states = 0;
         for keep in 0..if is_long() { 8 } else { 1 } {
             for at in 1.. {
-                let seed = Random((at as u64) << 8 | keep << 1 | 1).next();
+                let seed = seed_of_cut(at, keep);
                 match self.run(&mut world, at, seed).await {
                     Ok(true) => states += 1,
                     Ok(false) => break,

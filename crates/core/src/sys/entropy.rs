@@ -44,6 +44,12 @@ impl SeededEntropy {
     }
 }
 
+/// Returns the seed in `HOLDALL_TEST_SEED`. Tests that generate their steps use a fixed seed without it.
+#[cfg(any(test, feature = "testing"))]
+pub fn given_seed() -> Option<u64> {
+    std::env::var("HOLDALL_TEST_SEED").ok().and_then(|seed| seed.parse().ok())
+}
+
 /// Returns a generator for a fixture. Its seed is `HOLDALL_TEST_SEED`, or random, and is printed with the output of a failed test.
 /// Each call in a test gives other bytes, so that two fixtures do not create the same ids.
 #[cfg(any(test, feature = "testing"))]
@@ -54,8 +60,7 @@ pub fn seeded() -> SeededEntropy {
         static STATE: Cell<Option<(u64, u64)>> = const { Cell::new(None) };
     }
     let (seed, count) = STATE.get().unwrap_or_else(|| {
-        let given = std::env::var("HOLDALL_TEST_SEED").ok().and_then(|seed| seed.parse().ok());
-        let seed = given.unwrap_or_else(|| rand::rng().random::<u32>().into());
+        let seed = given_seed().unwrap_or_else(|| rand::rng().random::<u32>().into());
         eprintln!("HOLDALL_TEST_SEED={seed}");
         (seed, 0)
     });
