@@ -162,7 +162,7 @@ fn is_ready(future: impl Future<Output = ()>) -> bool {
     future.now_or_never().is_some()
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_job_rests_while_clients_are_active() {
     let traffic = Arc::default();
     let control = JobControl::new("job", 4, Arc::clone(&traffic), Arc::new(SystemClock));
@@ -172,13 +172,11 @@ async fn a_job_rests_while_clients_are_active() {
     let begun = timer::now();
     control.spent(1, worked).await;
     assert!(timer::since(begun) >= worked * 4);
-    let ended = timer::now();
     drop(client);
-    // A machine that stops this thread here for longer than the server waits for another request proves nothing.
-    assert!(traffic.is_busy() || timer::since(ended) >= Duration::from_millis(100), "for a moment longer");
+    assert!(traffic.is_busy(), "for a moment longer");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn concurrent_workers_share_one_rate() {
     let control = JobControl::new("job", 0, Arc::default(), Arc::new(SystemClock));
     control.set_own_rate(1_000_000);
@@ -187,17 +185,11 @@ async fn concurrent_workers_share_one_rate() {
             control.spent(10_000, Duration::ZERO).await;
         }
     };
-    // 300,000 bytes, of which a tenth of a second may be saved up. A busy machine adds to some tries, a wrong rate to all.
-    for _ in 0..20 {
-        let begun = timer::now();
-        tokio::join!(work(), work(), work());
-        let took = timer::since(begun);
-        assert!(took >= Duration::from_millis(190), "{took:?}");
-        if took < Duration::from_millis(400) {
-            return;
-        }
-    }
-    panic!("they get less than the rate each time");
+    // 300,000 bytes, of which a tenth of a second may be saved up.
+    let begun = timer::now();
+    tokio::join!(work(), work(), work());
+    let took = timer::since(begun);
+    assert!((190..400).contains(&took.as_millis()), "{took:?}");
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 use super::*;
 use crate::sys::timer;
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn the_limit_holds_and_can_be_changed() {
     let bandwidth = Bandwidth::default();
     bandwidth.limit(1 << 20);
