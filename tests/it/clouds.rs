@@ -2,8 +2,6 @@
 //! other server is a Holdall.
 
 use std::sync::Arc;
-use std::time::Duration;
-use std::time::Instant;
 
 use holdall::auth::Secret;
 use holdall::auth::encrypt_document;
@@ -18,6 +16,7 @@ use crate::harness::process::output_of;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
 use crate::harness::server::Server;
+use crate::harness::wait::Wait;
 use crate::identity::actor::ALL;
 use crate::identity::actor::Actor;
 use crate::identity::actor::element;
@@ -62,10 +61,9 @@ fn create_versioned(client: &Client, bucket: &str) {
 
 #[track_caller]
 fn wait(server: &Process, is_done: impl Fn() -> bool) {
-    let begun = Instant::now();
+    let wait = Wait::begin();
     while !is_done() {
-        assert!(begun.elapsed() < Duration::from_secs(60), "{}", server.log());
-        std::thread::sleep(Duration::from_millis(100));
+        wait.pause(|| server.log());
     }
 }
 

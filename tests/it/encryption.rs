@@ -10,8 +10,6 @@ use std::sync::Arc;
 use std::sync::Mutex;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
-use std::time::Instant;
 
 use serde_json::Value;
 use serde_json::json;
@@ -19,6 +17,7 @@ use serde_json::json;
 use crate::harness::client::Client;
 use crate::harness::raw::Reply;
 use crate::harness::server::Server;
+use crate::harness::wait::Wait;
 use crate::rig::body;
 
 /// A simulated Vault on its own port.
@@ -158,7 +157,7 @@ fn data_keys_are_encrypted_by_the_vault() {
 /// Waits until the status has a reason with this text, or until the server is healthy.
 fn wait_for_status(server: &Server, reason: Option<&str>) {
     let admin = server.client().at(server.admin_address());
-    let begun = Instant::now();
+    let wait = Wait::begin();
     loop {
         assert!(admin.request("POST", "/admin/v1/jobs/vault/start").send().status < 300);
         let reply = admin.get("/admin/v1/status");
@@ -170,8 +169,7 @@ fn wait_for_status(server: &Server, reason: Option<&str>) {
         if is_expected {
             return;
         }
-        assert!(begun.elapsed() < Duration::from_secs(60), "{status}");
-        std::thread::sleep(Duration::from_millis(100));
+        wait.pause(|| format!("{status}"));
     }
 }
 

@@ -2,8 +2,6 @@
 #![allow(clippy::disallowed_methods, reason = "the tests act as operator, and simulate a damaged disk")]
 
 use std::path::Path;
-use std::time::Duration;
-use std::time::Instant;
 
 use serde_json::Value;
 
@@ -12,19 +10,16 @@ use crate::harness::process::argument;
 use crate::harness::process::output_of;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
-
-/// Maximum time for each step.
-const TIMEOUT: Duration = Duration::from_secs(60);
+use crate::harness::wait::Wait;
 
 fn json(text: &str) -> Value {
     serde_json::from_str(text).unwrap_or_else(|error| panic!("{error}: {text}"))
 }
 
 pub fn wait_for(what: &str, mut is_done: impl FnMut() -> bool) {
-    let begun = Instant::now();
+    let wait = Wait::begin();
     while !is_done() {
-        assert!(begun.elapsed() < TIMEOUT, "{what} takes too long");
-        std::thread::sleep(Duration::from_millis(200));
+        wait.pause(|| what.to_owned());
     }
 }
 

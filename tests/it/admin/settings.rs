@@ -4,8 +4,6 @@
 use std::path::Path;
 use std::process::Command;
 use std::process::Stdio;
-use std::time::Duration;
-use std::time::Instant;
 
 use serde_json::Value;
 
@@ -13,9 +11,7 @@ use crate::harness::process::CommandOutput;
 use crate::harness::process::Process;
 use crate::harness::process::argument;
 use crate::harness::process::output_of;
-
-/// Maximum time for a change to appear in the log.
-const TIMEOUT: Duration = Duration::from_secs(30);
+use crate::harness::wait::Wait;
 
 fn holdall(arguments: &[&str]) -> CommandOutput {
     output_of(Command::new(env!("CARGO_BIN_EXE_holdall")).args(arguments).env_clear())
@@ -79,10 +75,9 @@ fn the_settings_in_force_are_shown_with_their_sources() {
 fn reload(process: &Process, file: &Path, text: &str, expected: &str) {
     std::fs::write(file, text).unwrap();
     process.reload();
-    let begun = Instant::now();
+    let wait = Wait::begin();
     while !process.log().contains(expected) {
-        assert!(begun.elapsed() < TIMEOUT, "{expected} is missing in the log:\n{}", process.log());
-        std::thread::sleep(Duration::from_millis(50));
+        wait.pause(|| format!("{expected} is missing in the log:\n{}", process.log()));
     }
 }
 

@@ -13,8 +13,6 @@ use std::net::SocketAddr;
 use std::net::TcpListener;
 use std::net::TcpStream;
 use std::sync::mpsc;
-use std::time::Duration;
-use std::time::Instant;
 
 use holdall::meta::records::ReplicationTarget;
 use serde_json::Value;
@@ -25,12 +23,10 @@ use super::data::Deployment;
 use super::data::contains;
 use super::data::elements;
 use super::rows;
+use crate::harness::wait::Wait;
 
 /// A target that rules name, and that the release did not have.
 const AWS_QUEUE: &str = "arn:aws:sqs:us-east-1:000000000000:changes";
-
-/// Time after which a queue counts as stuck.
-const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Restarts the server with targets that answer, and checks what arrives there.
 pub fn deliver(deployment: &mut Deployment) {
@@ -59,7 +55,7 @@ fn targets(deployment: &Deployment, kind: &str) -> Vec<Value> {
 
 /// Runs a job until nothing waits for its targets.
 fn drain(deployment: &Deployment, job: &str, kind: &str) {
-    let begun = Instant::now();
+    let wait = Wait::begin();
     let is_empty =
         |target: &Value| target["waiting"] == 0 && target.get("refused").is_none_or(|count| count == 0);
     loop {
@@ -69,8 +65,7 @@ fn drain(deployment: &Deployment, job: &str, kind: &str) {
         if targets.iter().all(is_empty) {
             return;
         }
-        assert!(begun.elapsed() < PATIENCE, "{targets:#?}");
-        std::thread::sleep(Duration::from_millis(250));
+        wait.pause(|| format!("{targets:#?}"));
     }
 }
 

@@ -3,7 +3,6 @@
 use std::path::Path;
 use std::path::PathBuf;
 use std::time::Duration;
-use std::time::Instant;
 
 use serde_json::Value;
 
@@ -13,13 +12,14 @@ use crate::harness::process::argument;
 use crate::harness::raw::RawConnection;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
+use crate::harness::wait::Wait;
 
 /// A token that must not appear in any record.
 const TOKEN: &str = "a-session-token-that-nobody-should-read";
 
 /// Waits for this number of records and returns them.
 fn records(file: &Path, number: usize) -> Vec<Value> {
-    let begun = Instant::now();
+    let wait = Wait::begin();
     loop {
         let text = std::fs::read_to_string(file).unwrap();
         for secret in [SECRET_KEY, TOKEN, "Signature=", "X-Amz-Signature", "prefix"] {
@@ -28,8 +28,7 @@ fn records(file: &Path, number: usize) -> Vec<Value> {
         if text.lines().count() >= number {
             return text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         }
-        assert!(begun.elapsed() < Duration::from_secs(10), "{number} records are expected: {text}");
-        std::thread::sleep(Duration::from_millis(20));
+        wait.pause(|| format!("{number} records are expected: {text}"));
     }
 }
 
@@ -139,15 +138,15 @@ fn every_change_has_a_record_with_each_level_and_format() {
                     let user = format!("Action=CreateUser&UserName={level}-{format}-{number}");
                     assert_eq!(root.call("iam", &user).status, 200);
                 }
-                let begun = Instant::now();
+                let wait = Wait::begin();
                 let prefix = format!("user/{level}-{format}-");
                 let count = || {
                     let log =
                         file.map_or_else(|| process.log(), |file| std::fs::read_to_string(file).unwrap());
                     log.lines().filter(|line| line.contains("CreateUser") && line.contains(&prefix)).count()
                 };
-                while count() < 20 && begun.elapsed() < Duration::from_secs(10) {
-                    std::thread::sleep(Duration::from_millis(20));
+                while count() < 20 {
+                    wait.pause(|| format!("{} of 20 records with {settings:?}", count()));
                 }
                 assert_eq!(count(), 20, "{settings:?}");
             }
