@@ -4,7 +4,7 @@
 SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help run build check docs reference test test-all test-deploy select conformance s3-tests model simulate bench profile instructions drill fleet races route-costs image package
+.PHONY: help run build check docs reference test test-all test-deploy soak select conformance s3-tests model simulate bench profile instructions drill fleet races route-costs image package
 
 # Installs and builds what the machine lacks, and sets the environment of a build in the recipe.
 environment := environment=$$(setup/env.sh) && eval "$$environment"
@@ -23,6 +23,7 @@ help:
 	@echo "make test         everything that must pass before a change is merged (ARGS=\"cargo boto3\" for some steps, ARGS=--list)"
 	@echo "make test-all     the same and the slow suites, before a release (ARGS=extra for the slow ones only)"
 	@echo "make test-deploy  run the images, the compose files, the package and the Helm chart, as root (ARGS=deploy-chart)"
+	@echo "make soak         the Rust tests ten times with other seeds, beside a busy loop on each processor (HOLDALL_SOAK_RUNS=1)"
 	@echo "make select       only the Rust tests of SQL over objects"
 	@echo "make conformance  real clients against a server"
 	@echo "make s3-tests     the public ceph/s3-tests suite against a server"
@@ -62,6 +63,9 @@ test-all:
 
 test-deploy:
 	@$(environment) && tests/run.sh $(or $(ARGS),deploy)
+
+soak:
+	@$(environment) && tests/run.sh soak
 
 select:
 	@$(environment) && cargo test --locked --workspace --features failpoints,select,hdfs --lib --test it -- select $(ARGS)

@@ -27,7 +27,9 @@ use std::time::Duration;
 use std::time::Instant;
 
 use holdall::meta::Durability;
-use holdall_core::sys::entropy::given_seed;
+use holdall_core::sys::entropy::Entropy as _;
+use holdall_core::sys::entropy::SeededEntropy;
+use holdall_core::sys::entropy::seeded;
 use rig::Outcome;
 use rig::Rig;
 use rig::Storage;
@@ -144,8 +146,9 @@ impl Deployment {
         }
     }
 
-    async fn open(self, directory: &Path) -> Rig {
-        let machine = rig::machine().unwrap();
+    /// Opens the store. Each start needs another seed, or it would give new blobs the ids of stored ones.
+    async fn open(self, directory: &Path, seed: u64) -> Rig {
+        let machine = rig::machine_with(SeededEntropy::new(seed)).unwrap();
         Rig::open_with(directory, (self.volumes, self.storage()), Durability::Strict, machine).await.unwrap()
     }
 }
@@ -215,6 +218,13 @@ fn main() {
     println!("test result: ok. {scenarios} passed; 0 failed");
 }
 
+/// Returns a new seed, which follows from the one that the test has printed. The generators of the workload shift it by some bits.
+fn next_seed() -> u64 {
+    let mut bytes = [0; 8];
+    seeded().fill(&mut bytes[..6]);
+    u64::from_le_bytes(bytes)
+}
+
 /// Possible values of each key: the last acknowledged value, and those of later unacknowledged operations.
 type Known = BTreeMap<String, Vec<Option<Value>>>;
 
@@ -226,11 +236,11 @@ fn scenario(failpoint: &str, passes_max: u64, mut deployment: Deployment) {
     let (mut acknowledged, mut slowest) = (0, Duration::ZERO);
     if is_rebuild(failpoint) {
         // Only replicas with data are rebuilt, so the store is created first.
-        drop(runtime.block_on(deployment.open(directory.path())));
+        drop(runtime.block_on(deployment.open(directory.path(), next_seed())));
     }
     if deployment.is_coded() {
         // The child never changes this object, so there is always a blob to repair or to recode.
-        let rig = runtime.block_on(deployment.open(directory.path()));
+        let rig = runtime.block_on(deployment.open(directory.path(), next_seed()));
         runtime.block_on(rig.put("kept", &Value::LONG.bytes())).unwrap();
         known.insert("kept".to_owned(), vec![Some(Value::LONG)]);
     }
@@ -244,7 +254,7 @@ fn scenario(failpoint: &str, passes_max: u64, mut deployment: Deployment) {
             false => vec![(failpoint, true)],
         };
         for (failpoint, runs_jobs) in crashes {
-            let seed = given_seed().unwrap_or(0) + crash * 7919 + passes_max + u64::from(volumes);
+            let seed = next_seed();
             let passes = rig::Random(seed << 3 | 1).below(passes_max + 1);
             let child = Child { directory: directory.path(), failpoint, passes, seed, deployment };
             acknowledged += child.run_until_crash(&mut known);
@@ -320,7 +330,7 @@ async fn examine(
 ) -> Duration {
     let begun = Instant::now();
     let (volumes, replicas) = (deployment.volumes, deployment.storage().replicas);
-    let rig = deployment.open(directory).await;
+    let rig = deployment.open(directory, next_seed()).await;
     let ready = begun.elapsed();
     assert!(ready < READY_MAX, "opening the store took {ready:?}");
     let context = |key: &str| format!("{key} after {failpoint} on {volumes} volumes");

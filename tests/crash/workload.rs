@@ -76,7 +76,7 @@ pub fn run(directory: &Path, failpoint: &str, passes: u64, seed: u64, deployment
     let (name, action) = failpoint.split_once('=').unwrap();
     let action = if action == "kill" { Action::Kill } else { Action::Error };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let rig = runtime.block_on(deployment.open(directory));
+    let rig = runtime.block_on(deployment.open(directory, seed));
     let lengths = match (deployment.is_coded(), deployment.is_packed()) {
         (true, _) => CODED_LENGTHS,
         (_, true) => PACKED_LENGTHS,

@@ -54,6 +54,7 @@ use holdall::sys::disk::RealDisk;
 use holdall::sys::metrics::Metrics;
 use holdall::volume::Volume;
 use holdall::volume::VolumeIdentity;
+use holdall_core::sys::entropy::SeededEntropy;
 use holdall_core::sys::entropy::seeded;
 
 use failure::Failure;
@@ -110,8 +111,13 @@ fn text<E: std::fmt::Debug + 'static>(error: E) -> Failure {
 
 /// Returns a machine with the system's clock and seeded random numbers.
 pub fn machine() -> Outcome<Machine> {
+    machine_with(seeded())
+}
+
+/// Returns a machine with the system's clock and these random numbers.
+pub fn machine_with(entropy: SeededEntropy) -> Outcome<Machine> {
     let metrics = Arc::new(Metrics::new().map_err(text)?);
-    Ok(Machine { clock: Arc::new(SystemClock), entropy: Arc::new(seeded()), metrics })
+    Ok(Machine { clock: Arc::new(SystemClock), entropy: Arc::new(entropy), metrics })
 }
 
 impl Rig {

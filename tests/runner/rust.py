@@ -36,6 +36,12 @@ LIMIT = 600
 # A program without the standard harness runs all its cases in one process, and gets this multiple of the limit.
 PROGRAM_FACTOR = 4
 
+# These tests create thousands of files and simulate the faults of their disks. Their temporary files are in memory, which saves a fifth of
+# their CPU time. The others need the page cache and the direct I/O of a real file system.
+IN_MEMORY = ("crash", "model:", "sweep:", "simulator:", "jobs:", "lib:", "it: released", "it: check", "store: recovery")
+MEMORY = pathlib.Path("/dev/shm")
+MEMORY_FREE_MIN = 6 << 30
+
 
 @dataclasses.dataclass(frozen=True)
 class Test:
@@ -45,6 +51,7 @@ class Test:
     command: tuple[str, ...]
     ignored: str | None = None  # the reason
     limit_factor: int = 1
+    label: str = ""  # precedes the name in results
 
     def needs_own_session(self) -> bool:
         """Returns whether the test must not queue behind the threads of all others; Linux shares the processors between sessions.
@@ -58,10 +65,22 @@ class Test:
         return VARIABLE.findall(self.ignored or "")
 
 
-def execute(command: Sequence[str], limit: float, has_own_session: bool) -> tuple[int | None, str]:
-    """Runs a program and then kills its process group. Returns its exit code, or None at the limit, and its output."""
-    with tempfile.TemporaryFile() as output:
-        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+def folder_for_files(test: Test) -> pathlib.Path | None:
+    """Returns the folder for the temporary files of a test, or None for the default one. A TMPDIR of the caller always applies."""
+    if "TMPDIR" in os.environ or not test.name.startswith(IN_MEMORY) or not os.access(MEMORY, os.W_OK):
+        return None
+    space = os.statvfs(MEMORY)
+    return MEMORY if space.f_bavail * space.f_frsize >= MEMORY_FREE_MIN and not space.f_flag & os.ST_NOEXEC else None
+
+
+def execute(test: Test, limit: float) -> tuple[int | None, str]:
+    """Runs a test, kills its process group and deletes its files. Returns its exit code, or None at the limit, and its output."""
+    has_own_session = test.needs_own_session()
+    with (tempfile.TemporaryFile() as output,
+          tempfile.TemporaryDirectory(dir=folder_for_files(test), ignore_cleanup_errors=True) as files):
+        # Some tests run a program as another user.
+        os.chmod(files, 0o1777)
+        process = subprocess.Popen(test.command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=os.environ | {"TMPDIR": files},
                                    start_new_session=has_own_session, process_group=None if has_own_session else 0)
         try:
             code: int | None = process.wait(limit)
@@ -104,22 +123,23 @@ def discover(artifacts: str, manifest: str) -> list[Test]:
 
 def attempt(test: Test, limit: float) -> list[Result]:
     """Runs a test, unless it lacks something. A program without the harness has one result for each of its cases."""
+    name = test.label + test.name
     if test.ignored is not None and not (test.variables() and all(map(os.environ.get, test.variables()))):
-        return [Result(Verdict.SKIPPED, test.name, test.ignored.splitlines())]
+        return [Result(Verdict.SKIPPED, name, test.ignored.splitlines())]
     limit *= test.limit_factor
-    code, output = execute(test.command, limit, test.needs_own_session())
+    code, output = execute(test, limit)
     # A test may start its own program again, so the last summary counts.
     passed = int(([0, *PASSED.findall(output)])[-1])
     if code == 0 and passed == 1:
-        return [Result(Verdict.PASSED, test.name)]
+        return [Result(Verdict.PASSED, name)]
     if code == 0 and passed > 1:
-        return [Result(Verdict.PASSED, f"{test.name}: case {number + 1}") for number in range(passed)]
+        return [Result(Verdict.PASSED, f"{name}: case {number + 1}") for number in range(passed)]
     problem = f"it did not end within {limit:g} s" if code is None else f"exit code {code}" if code else "it ran no test"
-    return [Result(Verdict.FAILED, test.name, [*filter(None, output.splitlines()[-200:]), problem])]
+    return [Result(Verdict.FAILED, name, [*filter(None, output.splitlines()[-200:]), problem])]
 
 
-def run(tests: Sequence[Test], jobs: int, limit: float) -> int:
-    """Runs the tests, prints their results, and returns the exit code."""
+def run(tests: Sequence[Test], jobs: int, limit: float) -> list[Result]:
+    """Runs the tests, and prints and returns their results."""
 
     def timed(test: Test) -> tuple[list[Result], float]:
         begun = time.monotonic()
@@ -134,7 +154,7 @@ def run(tests: Sequence[Test], jobs: int, limit: float) -> int:
             found += cases
     finally:
         pool.shutdown(cancel_futures=True)
-    return results.finish(found)
+    return found
 
 
 def directory_on_root() -> str:
@@ -144,19 +164,24 @@ def directory_on_root() -> str:
     return on_root[0] if on_root and "/dev/shm" in usable and "/dev/shm" not in on_root else ""
 
 
+def prepare(artifacts: pathlib.Path) -> list[Test]:
+    """Sets the variables for what this machine has, and returns all tests."""
+    os.environ.setdefault("HOLDALL_TEST_ON_ROOT", directory_on_root())
+    os.environ.setdefault("HOLDALL_TEST_PEBBLE", shutil.which("pebble") or "")
+    return discover(artifacts.read_text(encoding="utf-8"), pathlib.Path("Cargo.toml").read_text(encoding="utf-8"))
+
+
 def main() -> int:
     """Runs the tests that the command line selects."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("artifacts", type=pathlib.Path)
     parser.add_argument("--needing", metavar="NAME")
     chosen = parser.parse_args()
-    os.environ.setdefault("HOLDALL_TEST_ON_ROOT", directory_on_root())
-    os.environ.setdefault("HOLDALL_TEST_PEBBLE", shutil.which("pebble") or "")
-    tests = discover(chosen.artifacts.read_text(encoding="utf-8"), pathlib.Path("Cargo.toml").read_text(encoding="utf-8"))
+    tests = prepare(chosen.artifacts)
     # Many tests wait for timers and disks, so there are more of them than processors.
     # Tests that need a store share it, and one of them compares a listing of all its objects.
     jobs = 1 if chosen.needing else 2 * len(os.sched_getaffinity(0))
-    return run([test for test in tests if not chosen.needing or chosen.needing in test.variables()], jobs, LIMIT)
+    return results.finish(run([test for test in tests if not chosen.needing or chosen.needing in test.variables()], jobs, LIMIT))
 
 
 if __name__ == "__main__":

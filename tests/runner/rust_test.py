@@ -60,7 +60,7 @@ class Adapters(unittest.TestCase):
         self.assertEqual(rust.attempt(hanging, 0.5)[0].detail[-1], "it did not end within 0.5 s")
         tests.remove(hanging)
         with mock.patch.dict(os.environ, HOLDALL_TEST_THERE="yes"), contextlib.redirect_stdout(io.StringIO()) as output:
-            self.assertEqual(rust.run(tests, 2, 120), 1)
+            self.assertEqual(results.finish(rust.run(tests, 2, 120)), 1)
         found = verdicts(output.getvalue())
         self.assertEqual({name: verdict for name, (verdict, _) in found.items()}, {
             "crash: case 1": "ok", "crash: case 2": "ok", "it: passes": "ok", "it: passes_too": "ok", "it: panics": "ok", "it: served": "ok",

@@ -103,6 +103,9 @@ STEPS = [
     Step("build", f"{COMPILE} cargo test {FEATURES} --no-run --message-format=json-render-diagnostics >{ARTIFACTS}", kind=Kind.BUILD,
          load=1.5, needs=("server",), limit=BUILD_LIMIT),
     Step("cargo", WITH_POSTGRES + RUST, TEST, load=2, needs=("build",), packages=("pebble:pebble",), limit=3600),
+    # No group has it, because it takes hours. Each test has a limit of its own.
+    Step("soak", f'{WITH_POSTGRES}python3 tests/runner/soak.py {ARTIFACTS} --runs "${{HOLDALL_SOAK_RUNS:-10}}"', load=2, needs=("build",),
+         packages=("pebble:pebble",), limit=24 * 3600),
     # It shares the processors with the build and the Rust tests, so it has their limit. Each case has a limit of its own.
     Step("s3-tests", "s3-tests/run.sh", TEST, needs=("server",), packages=("git:git",), limit=3600),
     # The drills of several databases need failpoints.

@@ -38,8 +38,8 @@ class Steps(unittest.TestCase):
             earlier.add(step.name)
 
     def test_test_all_has_every_step(self):
-        # The step `cargo` runs the same program.
-        self.assertEqual([step.name for step in STEPS if step not in EVERYTHING], ["tidy"])
+        # The step `cargo` runs the same programs.
+        self.assertEqual([step.name for step in STEPS if step not in EVERYTHING], ["soak", "tidy"])
 
     def test_only_the_slow_suites_have_the_optimised_server(self):
         self.assertNotIn("optimised", [step.name for step in choose(STEPS, ["test"])])
