@@ -164,6 +164,11 @@ def directory_on_root() -> str:
     return on_root[0] if on_root and "/dev/shm" in usable and "/dev/shm" not in on_root else ""
 
 
+def tests_at_once() -> int:
+    """Returns how many tests run side by side. Many wait for timers and disks, so there are more of them than processors."""
+    return 2 * len(os.sched_getaffinity(0))
+
+
 def prepare(artifacts: pathlib.Path) -> list[Test]:
     """Sets the variables for what this machine has, and returns all tests."""
     os.environ.setdefault("HOLDALL_TEST_ON_ROOT", directory_on_root())
@@ -178,9 +183,8 @@ def main() -> int:
     parser.add_argument("--needing", metavar="NAME")
     chosen = parser.parse_args()
     tests = prepare(chosen.artifacts)
-    # Many tests wait for timers and disks, so there are more of them than processors.
     # Tests that need a store share it, and one of them compares a listing of all its objects.
-    jobs = 1 if chosen.needing else 2 * len(os.sched_getaffinity(0))
+    jobs = 1 if chosen.needing else tests_at_once()
     return results.finish(run([test for test in tests if not chosen.needing or chosen.needing in test.variables()], jobs, LIMIT))
 
 

@@ -13,6 +13,7 @@ from unittest import mock
 
 import results
 import rust
+import soak
 
 PROGRAM = """
 #[test] fn passes() {}
@@ -67,6 +68,18 @@ class Adapters(unittest.TestCase):
             "it: fails": "FAILED", "it: exits": "FAILED", "it: aborts": "FAILED", "it: unserved": "skipped", "it: measures": "skipped"})
         self.assertIn("wrong ETag", found["it: fails"][1])
         self.assertEqual(found["it: unserved"][1], "needs a server: HOLDALL_TEST_AWAY")
+
+    def test_each_test_has_a_folder_of_its_own_which_is_deleted(self):
+        for name in ("it: wire::a", "sweep: a"):
+            code, output = rust.execute(rust.Test(name, ("sh", "-c", 'ls "$TMPDIR"; touch "$TMPDIR/left"; echo "$TMPDIR"')), 120)
+            [folder] = output.split()
+            self.assertEqual((code, os.path.exists(folder)), (0, False))
+
+    def test_each_run_of_a_soak_has_its_seed(self):
+        test = rust.Test("it: a", ("sh", "-c", '[ "$HOLDALL_TEST_SEED" = 7 ] && echo "test result: ok. 1 passed; 0 failed"'))
+        with mock.patch.dict(os.environ), contextlib.redirect_stdout(io.StringIO()), soak.busy_loops(1):
+            found = [result for seed in (7, 8) for result in soak.run_with_seed([test], seed)]
+        self.assertEqual([(result.name, result.verdict.value) for result in found], [("seed 7: it: a", "ok"), ("seed 8: it: a", "FAILED")])
 
     def test_unittests_are_reported_one_by_one(self):
         (self.folder / "a_test.py").write_text(UNITTESTS)
