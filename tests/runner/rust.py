@@ -42,6 +42,9 @@ IN_MEMORY = ("crash", "model:", "sweep:", "simulator:", "jobs:", "lib:", "it: re
 MEMORY = pathlib.Path("/dev/shm")
 MEMORY_FREE_MIN = 6 << 30
 
+# The process groups of the tests that are running.
+RUNNING: set[int] = set()
+
 
 @dataclasses.dataclass(frozen=True)
 class Test:
@@ -73,6 +76,12 @@ def folder_for_files(test: Test) -> pathlib.Path | None:
     return MEMORY if space.f_bavail * space.f_frsize >= MEMORY_FREE_MIN and not space.f_flag & os.ST_NOEXEC else None
 
 
+def kill(group: int) -> None:
+    """Kills what is left of a process group."""
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(group, signal.SIGKILL)
+
+
 def execute(test: Test, limit: float) -> tuple[int | None, str]:
     """Runs a test, kills its process group and deletes its files. Returns its exit code, or None at the limit, and its output."""
     has_own_session = test.needs_own_session()
@@ -82,12 +91,13 @@ def execute(test: Test, limit: float) -> tuple[int | None, str]:
         os.chmod(files, 0o1777)
         process = subprocess.Popen(test.command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=os.environ | {"TMPDIR": files},
                                    start_new_session=has_own_session, process_group=None if has_own_session else 0)
+        RUNNING.add(process.pid)
         try:
             code: int | None = process.wait(limit)
         except subprocess.TimeoutExpired:
             code = None
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(process.pid, signal.SIGKILL)
+        RUNNING.remove(process.pid)
+        kill(process.pid)
         process.wait()
         output.seek(0)
         return code, output.read().decode(errors="replace")
@@ -153,7 +163,11 @@ def run(tests: Sequence[Test], jobs: int, limit: float) -> list[Result]:
             print(*(case.text(seconds / len(cases)) for case in cases), sep="\n", flush=True)
             found += cases
     finally:
-        pool.shutdown(cancel_futures=True)
+        # After Ctrl-C, the files of the running tests must be deleted before the supervisor kills this process.
+        pool.shutdown(wait=False, cancel_futures=True)
+        for group in list(RUNNING):
+            kill(group)
+        pool.shutdown()
     return found
 
 

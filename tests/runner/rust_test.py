@@ -75,6 +75,14 @@ class Adapters(unittest.TestCase):
             [folder] = output.split()
             self.assertEqual((code, os.path.exists(folder)), (0, False))
 
+    def test_an_interrupted_run_ends_its_tests_and_deletes_their_files(self):
+        named = self.folder / "named"
+        hanging = rust.Test("sweep: hangs", ("sh", "-c", f'echo "$TMPDIR" >{named}.new; mv {named}.new {named}; sleep 86400'))
+        ending = rust.Test("it: ends", ("sh", "-c", f"until [ -e {named} ]; do sleep 0.01; done"))
+        with mock.patch.object(results.Result, "text", side_effect=KeyboardInterrupt), self.assertRaises(KeyboardInterrupt):
+            rust.run([hanging, ending], 2, 86400)
+        self.assertFalse(os.path.exists(named.read_text().strip()))
+
     def test_each_run_of_a_soak_has_its_seed(self):
         test = rust.Test("it: a", ("sh", "-c", '[ "$HOLDALL_TEST_SEED" = 7 ] && echo "test result: ok. 1 passed; 0 failed"'))
         with mock.patch.dict(os.environ), contextlib.redirect_stdout(io.StringIO()), soak.busy_loops(1):
