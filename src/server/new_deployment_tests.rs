@@ -33,7 +33,7 @@ struct FailingFile(FailingDisk, Box<dyn DiskFile>);
 
 impl FailingDisk {
     fn count_operation(&self) -> io::Result<()> {
-        let left = self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
+        let left = self.0.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
         left.map(|_| ()).map_err(|_| io::Error::from_raw_os_error(5))
     }
 }

@@ -86,7 +86,7 @@ pub fn run(directory: &Path, failpoint: &str, passes: u64, seed: u64, deployment
     PASSES.store(passes, Ordering::Relaxed);
     let count_operation = || {
         if PASSES
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |abandoned| abandoned.checked_sub(1))
+            .try_update(Ordering::Relaxed, Ordering::Relaxed, |abandoned| abandoned.checked_sub(1))
             .is_err()
         {
             failpoint::set(name, Some(action));

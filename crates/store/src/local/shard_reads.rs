@@ -44,7 +44,7 @@ pub(super) struct HedgeBudget(AtomicU32);
 
 impl HedgeBudget {
     fn count_read(&self) {
-        let _ = self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |debt| debt.checked_sub(1));
+        let _ = self.0.try_update(Ordering::Relaxed, Ordering::Relaxed, |debt| debt.checked_sub(1));
     }
 
     fn allows_hedge(&self) -> bool {

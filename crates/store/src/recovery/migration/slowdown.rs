@@ -33,7 +33,7 @@ impl Slowdown {
     /// Pauses commits again and again with `pause`, as long as this future runs.
     pub(super) async fn run(&self, pause: impl AsyncFn(Duration)) -> Infallible {
         if self.pause == 0 {
-            return std::future::pending().await;
+            std::future::pending::<()>().await;
         }
         loop {
             pause(OPEN * self.pause).await;

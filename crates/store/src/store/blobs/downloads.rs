@@ -118,7 +118,7 @@ impl BorrowingDownload {
             return None;
         }
         let add = |lent: u64| Some(lent + bytes).filter(|lent| *lent <= spare);
-        downloads.lent_bytes.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).ok()?;
+        downloads.lent_bytes.try_update(Ordering::Relaxed, Ordering::Relaxed, add).ok()?;
         self.borrowed_bytes.fetch_add(bytes, Ordering::Relaxed);
         Some(MemoryLoan {
             downloads: Arc::clone(downloads),

@@ -188,8 +188,7 @@ impl DatabaseEncryption {
         let is_named = self.sends_name && !host.name.is_empty();
         let name = if is_named { host.name.clone() } else { stream.peer_addr()?.ip().to_string() };
         let mut maker = MakeRustlsConnect::new(connector.0.as_ref().clone());
-        let handshake = MakeTlsConnect::<TcpStream>::make_tls_connect(&mut maker, &name);
-        let handshake = handshake.map_err(|error| ConnectFailure::Tls(error.to_string()))?;
+        let Ok(handshake) = MakeTlsConnect::<TcpStream>::make_tls_connect(&mut maker, &name);
         let stream = handshake.connect(stream).await.map_err(|error| match ConnectFailure::from(error) {
             ConnectFailure::Network(why) if self.is_direct => {
                 ConnectFailure::Network(format!("{why}; sslnegotiation=direct needs PostgreSQL 17 or later"))
