@@ -18,6 +18,8 @@ LINT = "--quiet -- -D warnings"
 COMPILE = "env MALLOC_CONF=thp:always,metadata_thp:always"
 # What `cargo clippy` sets. rustdoc needs the checked crates too, and with the same variables it takes those of the lint.
 WITH_CLIPPY = "RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings"
+# The linters have a fixed version. Without it (exit code 77), their steps are skipped.
+WITH_LINTERS = 'linters=$(setup/linters.sh); eval "$linters"; '
 # Seconds for a build on a new machine, with all dependencies.
 BUILD_LIMIT = 5400
 
@@ -58,7 +60,7 @@ def check(name: str, command: str, groups: tuple[str, ...] = CHECK) -> Step:
 
 def lint(name: str, command: str, groups: tuple[str, ...], after: tuple[str, ...]) -> Step:
     """Returns a step of cargo that no other step needs. It has the lowest priority, so it takes only idle processors."""
-    return Step(name, f"nice -n 19 {COMPILE} {command}", groups, Kind.CHECK, load=0, after=("server", "build", *after),
+    return Step(name, f"{WITH_LINTERS}nice -n 19 {COMPILE} {command}", groups, Kind.CHECK, load=0, after=("server", "build", *after),
                 limit=BUILD_LIMIT)
 
 
@@ -182,7 +184,7 @@ STEPS = [
     # Both use the same storage of images.
     deployed("chart", after=("deploy-image",)),
     deployed("service"),
-    check("format", "cargo fmt --all --check"),
+    check("format", f"{WITH_LINTERS}cargo fmt --all --check"),
     check("tidy", TIDY, ("check",)),
     check("ruff", 'python=$(setup/python.sh); "$python/ruff" check --no-cache --quiet .'),
     check("mypy", 'python=$(setup/python.sh); "$python/mypy" --cache-dir "$CARGO_TARGET_DIR/mypy"'),
