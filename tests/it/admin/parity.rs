@@ -166,6 +166,23 @@ fn a_server_that_loses_the_majority_of_its_replicas_says_that_writes_fail() {
 }
 
 #[test]
+fn a_replacement_that_gives_up_an_object_needs_force() {
+    let mut process = Process::start(6, &["--parity", "1"]);
+    assert_eq!(process.s3().put("/bucket", "").status, 200);
+    assert_eq!(process.s3().put("/bucket/key", vec![7; 4 << 20]).status, 200);
+    process.stop();
+    let lost = [process.volume(4), process.volume(5)];
+    lost.iter().for_each(|path| std::fs::remove_dir_all(path).unwrap());
+    process.resume(6, &["--parity", "1"]).unwrap();
+
+    let replace = ["volume", "replace", argument(&lost[0]), argument(&lost[0]), "--no-wait"];
+    let refused = process.run(&replace);
+    assert!(refused.code == 1 && refused.err.contains("with force"), "{refused:?}");
+    let forced = process.run_ok(&[&replace[..], &["--force"]].concat());
+    assert!(forced.contains("has replaced the old volume"), "{forced}");
+}
+
+#[test]
 fn too_few_volumes_refuse_our_parity_but_not_that_of_minio() {
     let mut process = Process::start_with(2, &[], &[("MINIO_STORAGE_CLASS_STANDARD", "EC:2")]);
     let shortage = "a parity of 2 needs 3 volumes for data, but the deployment has 2";

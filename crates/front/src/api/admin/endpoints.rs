@@ -124,6 +124,38 @@ impl Operation {
         )
     }
 
+    /// Returns whether the operation has query parameters. Its handler checks their names and values.
+    pub(super) const fn takes_query(self) -> bool {
+        matches!(
+            self,
+            Self::ResumeJob
+                | Self::RemoveVolume
+                | Self::DrainVolume
+                | Self::ReplaceVolume
+                | Self::RemoveReplicationTarget
+                | Self::PutEventTarget
+                | Self::DeleteEventTarget
+                | Self::ListRefusedEvents
+                | Self::RetryRefusedEvents
+                | Self::DropRefusedEvents
+                | Self::ListBuckets
+                | Self::ListUsers
+                | Self::CreateUser
+                | Self::DeleteUser
+                | Self::HandOverFiles
+                | Self::ListKeys
+                | Self::CreateKey
+                | Self::Trace
+                | Self::ExportSetup
+                | Self::ListTrash
+                | Self::ListTrashEntries
+                | Self::EmptyTrash
+                | Self::RestoreTrashEntry
+                | Self::PromoteSite
+                | Self::DeleteBackupPlan
+        )
+    }
+
     /// Returns whether the operation requires a body. All but one have a JSON document.
     pub(super) const fn takes_body(self) -> bool {
         matches!(

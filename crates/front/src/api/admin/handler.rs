@@ -268,34 +268,7 @@ impl<'a> AdminRequest<'a> {
         if !self.operation.takes_body() && !self.body.is_empty() {
             return Err(AdminError::invalid("this request must have no body"));
         }
-        let takes_query = matches!(
-            self.operation,
-            Operation::ResumeJob |
-            // The handlers of these operations check their parameters themselves.
-            Operation::RemoveVolume
-                | Operation::DrainVolume
-                | Operation::RemoveReplicationTarget
-                | Operation::PutEventTarget
-                | Operation::DeleteEventTarget
-                | Operation::ListRefusedEvents
-                | Operation::RetryRefusedEvents
-                | Operation::DropRefusedEvents
-                | Operation::ListBuckets
-                | Operation::ListUsers
-                | Operation::CreateUser
-                | Operation::DeleteUser | Operation::HandOverFiles
-                | Operation::ListKeys
-                | Operation::CreateKey
-                | Operation::Trace
-                | Operation::ExportSetup
-                | Operation::ListTrash
-                | Operation::ListTrashEntries
-                | Operation::EmptyTrash
-                | Operation::RestoreTrashEntry
-                | Operation::PromoteSite
-                | Operation::DeleteBackupPlan
-        );
-        if !takes_query && !self.query.is_empty() {
+        if !self.operation.takes_query() && !self.query.is_empty() {
             return Err(AdminError::invalid("this request has no query parameters"));
         }
         Ok(())

@@ -1,6 +1,7 @@
 //! Compares `docs/openapi.json` with the table of endpoints in both directions. All other tests of this
 //! folder compare each reply with the same document.
 
+use serde_json::Value;
 use serde_json::json;
 
 use super::Description;
@@ -22,7 +23,8 @@ fn endpoints_and_descriptions_are_the_same() {
 }
 
 #[test]
-fn credentials_and_request_bodies_are_described() {
+fn credentials_queries_and_request_bodies_are_described() {
+    let document: Value = serde_json::from_str(routes::DOCUMENT).unwrap();
     let description = Description::parse(routes::DOCUMENT);
     for found in description.operations() {
         let endpoint = ENDPOINTS
@@ -41,6 +43,12 @@ fn credentials_and_request_bodies_are_described() {
             "{}",
             found.path
         );
+        let lists = [found.operation, &document["paths"][found.path]].map(|holder| &holder["parameters"]);
+        let has_query = lists.into_iter().filter_map(Value::as_array).flatten().any(|parameter| {
+            let shared = parameter["$ref"].as_str().and_then(|target| document.pointer(&target[1..]));
+            shared.unwrap_or(parameter)["in"] == "query"
+        });
+        assert_eq!(has_query, endpoint.operation.takes_query(), "{}", found.path);
         assert!(found.operation["operationId"].is_string(), "{}", found.path);
     }
 }
