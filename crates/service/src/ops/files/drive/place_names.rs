@@ -3,6 +3,8 @@
 //! A client saves files to a path that it has seen earlier. So a place gets its name once, when the drive first shows it, and the
 //! name stays reserved for the bucket of the place after the place is gone.
 
+use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::collections::HashMap;
 use std::collections::HashSet;
 
@@ -84,23 +86,22 @@ fn assign(table: &mut Vec<PlaceName>, places: &[PlaceName]) -> Vec<String> {
         return known.into_iter().flatten().collect();
     }
     let mut in_use: HashSet<String> = known.iter().flatten().map(|name| fold(name)).collect();
-    let mut owners: HashMap<String, String> =
-        table.iter().map(|entry| (fold(&entry.name), entry.bucket.clone())).collect();
-    let mut counts = HashMap::<String, usize>::new();
-    for (place, _) in places.iter().zip(&known).filter(|(_, name)| name.is_none()) {
-        *counts.entry(fold(&place.name)).or_default() += 1;
-    }
+    let new = places.iter().zip(&known).filter(|(_, name)| name.is_none()).map(|(place, _)| place);
+    let contested = contested(new);
+    reserve(table, &contested);
+    let owners = owners(table, places);
     let mut added = Vec::new();
     let mut add = |place: &PlaceName| {
         // Of several new places with one name, none gets it: the person could not tell whose it is.
-        let plain = Some(place.name.clone()).filter(|name| counts.get(&fold(name)) == Some(&1));
+        let plain = Some(place.name.clone()).filter(|name| !contested.contains_key(&fold(name)));
         let is_free = |name: &String| {
             !in_use.contains(&fold(name))
-                && owners.get(&fold(name)).is_none_or(|owner| *owner == place.bucket)
+                && owners
+                    .get(&fold(name))
+                    .is_none_or(|owners| owners.iter().all(|owner| *owner == place.bucket))
         };
         let name = plain.into_iter().chain(prefixed(place)).find(is_free).unwrap_or_default();
         in_use.insert(fold(&name));
-        owners.insert(fold(&name), place.bucket.clone());
         added.push(PlaceName { name: name.clone(), ..place.clone() });
         name
     };
@@ -110,6 +111,37 @@ fn assign(table: &mut Vec<PlaceName>, places: &[PlaceName]) -> Vec<String> {
     table.extend(added);
     forget_surplus(table, &in_use);
     names
+}
+
+/// Returns the folded names that several of these places have, each with its places.
+fn contested<'a>(places: impl Iterator<Item = &'a PlaceName>) -> BTreeMap<String, Vec<&'a PlaceName>> {
+    let mut by_name = BTreeMap::<_, Vec<_>>::new();
+    places.for_each(|place| by_name.entry(fold(&place.name)).or_default().push(place));
+    by_name.retain(|_, places| places.len() > 1);
+    by_name
+}
+
+/// Reserves each contested name that has no owner for all its contenders, so that it is free for none of them. Earlier releases
+/// stored no names, and a client may know one of these places by the plain name.
+fn reserve(table: &mut Vec<PlaceName>, contested: &BTreeMap<String, Vec<&PlaceName>>) {
+    let owned: HashSet<String> = table.iter().map(|entry| fold(&entry.name)).collect();
+    for (name, places) in contested.iter().filter(|(name, _)| !owned.contains(*name)) {
+        let buckets: BTreeSet<&String> = places.iter().map(|place| &place.bucket).collect();
+        let reservation =
+            |bucket: &String| PlaceName { name: name.clone(), bucket: bucket.clone(), place: String::new() };
+        table.extend(buckets.into_iter().map(reservation));
+    }
+}
+
+/// Returns the buckets for which each folded name is reserved. An earlier release may have shown any of the places with its prefix.
+fn owners(table: &[PlaceName], places: &[PlaceName]) -> HashMap<String, HashSet<String>> {
+    let stored = table.iter().map(|entry| (entry.name.clone(), &entry.bucket));
+    let generated = places.iter().filter_map(|place| Some((prefixed(place).next()?, &place.bucket)));
+    let mut owners = HashMap::<_, HashSet<_>>::new();
+    for (name, bucket) in stored.chain(generated) {
+        owners.entry(fold(&name)).or_default().insert(bucket.clone());
+    }
+    owners
 }
 
 /// Returns an endless series of different names for a place whose own name is taken.

@@ -18,6 +18,35 @@ fn places_that_appear_together_with_one_name_all_get_a_prefix() {
 }
 
 #[test]
+fn a_contested_name_goes_to_nobody_later() {
+    let (ada, nested) = (place("ada", "Plan"), wanted("Plan", "eve", "old/Plan/"));
+    let mut table = Vec::new();
+    assign(&mut table, &[ada.clone(), place("eve", "Plan")]);
+    // Owners can contest names among their own places, which must not push out the reservations of others.
+    for round in 0..4 {
+        let pair = |number| {
+            ["a/", "b/"].map(|folder| {
+                let name = format!("{round}-{number}");
+                wanted(&name, "eve", &format!("{folder}{name}/"))
+            })
+        };
+        assign(&mut table, &(0..250).flat_map(pair).collect::<Vec<_>>());
+    }
+    for places in [vec![ada, nested.clone()], vec![nested], vec![place("bob", "PLAN")]] {
+        let names = assign(&mut table.clone(), &places);
+        assert!(names.iter().all(|name| fold(name) != fold("Plan")), "{names:?}");
+    }
+}
+
+#[test]
+fn the_prefixed_name_of_a_place_goes_to_no_other_owner() {
+    let ada = place("ada", "Plan");
+    let imitation = place("eve", &prefixed(&ada).next().unwrap());
+    let names = assign(&mut Vec::new(), &[imitation.clone(), ada]);
+    assert_eq!(names, [prefixed(&imitation).next().unwrap(), "Plan".to_owned()]);
+}
+
+#[test]
 fn a_team_folder_follows_its_new_name() {
     let (mut table, team) = (Vec::new(), |name| [wanted(name, "team", "")]);
     for name in ["Sales", "Marketing", "Sales"] {
