@@ -17,6 +17,9 @@ use holdall_jobs::jobs::worker::StepFuture;
 use holdall_store::store::Error;
 use holdall_store::store::Store;
 
+/// Log target that release 0.2.0 gave these messages. Operators filter by it.
+const RELEASED_TARGET: &str = "holdall::server::services";
+
 /// Time between two reads of the files.
 const PAUSE: Duration = Duration::from_secs(10);
 
@@ -72,9 +75,11 @@ impl CertificateJob {
         let ends = expiries.iter().map(|one| (one.path.display().to_string(), one.valid_until.as_secs()));
         self.store.metrics().certificates(&ends.collect::<Vec<_>>());
         match reloaded.map_err(|error| format!("{error}; the previous certificate stays in use"))? {
-            Reload::Changed => tracing::info!("new connections use the new certificate files"),
+            Reload::Changed => {
+                tracing::info!(target: RELEASED_TARGET, "new connections use the new certificate files");
+            }
             Reload::Unchanged if is_requested && self.source.acme.is_none() => {
-                tracing::info!("the certificate files have not changed")
+                tracing::info!(target: RELEASED_TARGET, "the certificate files have not changed")
             }
             Reload::Unchanged => {}
         }

@@ -372,7 +372,10 @@ impl RunningServer {
 
 fn with_rules(store: Store, config: &Config, access: EngineAccess) -> Store {
     if access == EngineAccess::ReadOnly {
-        tracing::warn!("this server is a read-only trial: it refuses all changes, and runs no job");
+        tracing::warn!(
+            target: "holdall::server::storage",
+            "this server is a read-only trial: it refuses all changes, and runs no job"
+        );
     }
     store
         .with_trash(config.recovery.trash)

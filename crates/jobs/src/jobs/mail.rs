@@ -115,7 +115,10 @@ impl MailJob {
         let attempts = mail.record.attempts;
         let retry = (error.fault != MailFault::Recipient).then(|| pause_after(attempts));
         match retry {
-            None => tracing::error!(%error, to = outgoing.to, "a mail was not sent"),
+            // Operators filter by the log target of release 0.2.0.
+            None => {
+                tracing::error!(target: "holdall::console::site", %error, to = outgoing.to, "a mail was not sent");
+            }
             Some(_) if attempts == 1 => tracing::warn!(%error, to = outgoing.to, "a mail is deferred"),
             Some(_) => {}
         }

@@ -82,7 +82,8 @@ pub enum LdapError {
 impl From<LdapError> for crate::s3::error::Error {
     /// The reason can name hosts and accounts, so only the log gets it.
     fn from(error: LdapError) -> Self {
-        tracing::warn!(%error, "the directory gave no answer");
+        // Operators filter by the log target of release 0.2.0.
+        tracing::warn!(target: "holdall::iam::external::directory", %error, "the directory gave no answer");
         let message = "The directory gave no answer. The log of the server has the reason.";
         Self::with(crate::s3::error_code::ErrorCode::ServiceUnavailable, message)
     }
