@@ -1,24 +1,27 @@
 //! Archived objects. The S3 server of the archive is another Holdall.
 
+use std::time::Duration;
+use std::time::Instant;
+
 use crate::harness::client::Client;
 use crate::harness::raw::Reply;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
 use crate::harness::server::Server;
-use crate::harness::wait::Wait;
 use crate::rig::body;
 
 const DAYS: &str = "<RestoreRequest><Days>1</Days></RestoreRequest>";
 
 /// Repeats a request until its reply has the expected state.
 fn wait(request: impl Fn() -> Reply, is_expected: impl Fn(&Reply) -> bool) -> Reply {
-    let wait = Wait::begin();
+    let begun = Instant::now();
     loop {
         let reply = request();
         if is_expected(&reply) {
             return reply;
         }
-        wait.pause(|| format!("{reply:?}"));
+        assert!(begun.elapsed() < Duration::from_secs(60), "{reply:?}");
+        std::thread::sleep(Duration::from_millis(100));
     }
 }
 

@@ -2,6 +2,8 @@
 //! other server is a Holdall.
 
 use std::sync::Arc;
+use std::time::Duration;
+use std::time::Instant;
 
 use holdall::auth::Secret;
 use holdall::auth::encrypt_document;
@@ -16,7 +18,6 @@ use crate::harness::process::output_of;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
 use crate::harness::server::Server;
-use crate::harness::wait::Wait;
 use crate::identity::actor::ALL;
 use crate::identity::actor::Actor;
 use crate::identity::actor::element;
@@ -61,9 +62,10 @@ fn create_versioned(client: &Client, bucket: &str) {
 
 #[track_caller]
 fn wait(server: &Process, is_done: impl Fn() -> bool) {
-    let wait = Wait::begin();
+    let begun = Instant::now();
     while !is_done() {
-        wait.pause(|| server.log());
+        assert!(begun.elapsed() < Duration::from_secs(60), "{}", server.log());
+        std::thread::sleep(Duration::from_millis(100));
     }
 }
 

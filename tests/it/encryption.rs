@@ -10,6 +10,8 @@ use std::sync::Arc;
 use std::sync::Mutex;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
+use std::time::Instant;
 
 use serde_json::Value;
 use serde_json::json;
@@ -17,7 +19,6 @@ use serde_json::json;
 use crate::harness::client::Client;
 use crate::harness::raw::Reply;
 use crate::harness::server::Server;
-use crate::harness::wait::Wait;
 use crate::rig::body;
 
 /// A simulated Vault on its own port.
@@ -157,7 +158,7 @@ fn data_keys_are_encrypted_by_the_vault() {
 /// Waits until the status has a reason with this text, or until the server is healthy.
 fn wait_for_status(server: &Server, reason: Option<&str>) {
     let admin = server.client().at(server.admin_address());
-    let wait = Wait::begin();
+    let begun = Instant::now();
     loop {
         assert!(admin.request("POST", "/admin/v1/jobs/vault/start").send().status < 300);
         let reply = admin.get("/admin/v1/status");
@@ -169,7 +170,8 @@ fn wait_for_status(server: &Server, reason: Option<&str>) {
         if is_expected {
             return;
         }
-        wait.pause(|| format!("{status}"));
+        assert!(begun.elapsed() < Duration::from_secs(60), "{status}");
+        std::thread::sleep(Duration::from_millis(100));
     }
 }
 

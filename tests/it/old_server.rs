@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::net::SocketAddr;
 use std::net::TcpListener;
 use std::time::Duration;
+use std::time::Instant;
 
 use holdall::config::Config;
 
@@ -13,7 +14,6 @@ use crate::harness::raw::Reply;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
 use crate::harness::server::Server;
-use crate::harness::wait::Wait;
 use crate::identity::actor::Actor;
 use crate::identity::actor::allows;
 use crate::rig::body;
@@ -335,10 +335,11 @@ fn objects_that_have_not_arrived_can_be_copied() {
 /// Waits until the status contains a text.
 fn wait_for_status(server: &Server, text: &str) {
     let admin = server.client().at(server.admin_address());
-    let wait = Wait::begin();
+    let begun = Instant::now();
     while !admin.get("/admin/v1/status").text().contains(text) {
+        assert!(begun.elapsed() < Duration::from_secs(60), "{}", admin.get("/admin/v1/status").text());
         admin.request("POST", "/admin/v1/jobs/old-server/start").send();
-        wait.pause(|| admin.get("/admin/v1/status").text());
+        std::thread::sleep(Duration::from_millis(100));
     }
 }
 

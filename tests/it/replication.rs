@@ -1,5 +1,8 @@
 //! Replication to another Holdall when the source bucket is deleted or restored.
 
+use std::time::Duration;
+use std::time::Instant;
+
 use serde_json::Value;
 use serde_json::json;
 
@@ -8,7 +11,6 @@ use crate::harness::process::argument;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
 use crate::harness::server::Server;
-use crate::harness::wait::Wait;
 
 const VERSIONED: &str = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
 
@@ -43,10 +45,11 @@ fn report(source: &Process) -> Value {
 /// Waits until the queue is empty and no pass runs.
 #[track_caller]
 fn settle(source: &Process) {
-    let wait = Wait::begin();
+    let begun = Instant::now();
     let is_idle = |report: Value| report["waiting"] == 0 && report["pass"]["ended"].is_string();
     while !is_idle(report(source)) {
-        wait.pause(|| source.log());
+        assert!(begun.elapsed() < Duration::from_secs(120), "{}", source.log());
+        std::thread::sleep(Duration::from_millis(100));
     }
 }
 

@@ -11,7 +11,6 @@ use std::thread;
 
 use crate::harness::process::Process;
 use crate::harness::server::Server;
-use crate::harness::wait::Wait;
 
 const PARENT: &str = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
 
@@ -124,9 +123,10 @@ fn the_standard_variables_start_and_shape_the_export() {
         }
         String::from_utf8_lossy(&spans).contains(text)
     };
-    let wait = Wait::begin();
+    let begun = std::time::Instant::now();
     while !contains("/sampled") {
-        wait.pause(|| server.log());
+        assert!(begun.elapsed().as_secs() < 60, "{}", server.log());
+        thread::sleep(std::time::Duration::from_millis(50));
     }
     assert!(contains("photo-store") && !contains("untraced"));
     assert!(

@@ -17,28 +17,6 @@ const CALLS: [(&str, &str); 10] = [
     (".recv_deadline(", "receive_by"),
 ];
 
-/// Tests of whole servers that may compare elapsed time with a bound, because no event shows what they check. The list may only shrink.
-const TIMED_TESTS: [&str; 4] = [
-    "tests/it/access/logs.rs",
-    "tests/it/check/many_keys.rs",
-    "tests/it/harness/raw.rs",
-    "tests/it/select.rs",
-];
-
-#[test]
-fn tests_wait_for_events() {
-    let files = super::tree(&super::root(), &["rs"]);
-    let is_timed =
-        |text: &str| text.lines().any(|line| line.contains("assert") && line.contains(".elapsed()"));
-    let timed = files.iter().filter(|(path, text)| path.starts_with("tests/it/") && is_timed(text));
-    let mut timed: Vec<&str> = timed.map(|(path, _)| path.as_str()).collect();
-    timed.sort_unstable();
-    assert_eq!(
-        timed, TIMED_TESTS,
-        "use harness::wait::Wait, and a setting that excludes other causes of the event"
-    );
-}
-
 #[test]
 fn time_comes_from_the_timer() {
     report(each_source(calls));

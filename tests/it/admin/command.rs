@@ -2,6 +2,8 @@
 #![allow(clippy::disallowed_methods, reason = "the tests act as operator, and simulate a damaged disk")]
 
 use std::path::Path;
+use std::time::Duration;
+use std::time::Instant;
 
 use serde_json::Value;
 
@@ -10,16 +12,19 @@ use crate::harness::process::argument;
 use crate::harness::process::output_of;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
-use crate::harness::wait::Wait;
+
+/// Maximum time for each step.
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn json(text: &str) -> Value {
     serde_json::from_str(text).unwrap_or_else(|error| panic!("{error}: {text}"))
 }
 
 pub fn wait_for(what: &str, mut is_done: impl FnMut() -> bool) {
-    let wait = Wait::begin();
+    let begun = Instant::now();
     while !is_done() {
-        wait.pause(|| what.to_owned());
+        assert!(begun.elapsed() < TIMEOUT, "{what} takes too long");
+        std::thread::sleep(Duration::from_millis(200));
     }
 }
 

@@ -11,13 +11,16 @@ use std::net::TcpStream;
 use std::sync::mpsc;
 use std::sync::mpsc::Receiver;
 use std::sync::mpsc::Sender;
+use std::time::Duration;
+use std::time::Instant;
 
 use serde_json::Value;
 
 use crate::harness::process::Process;
 use crate::harness::process::argument;
-use crate::harness::wait::PATIENCE;
-use crate::harness::wait::Wait;
+
+/// Maximum time until an event arrives.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 const ARN: &str = "arn:minio:sqs::hook:webhook";
 
@@ -43,9 +46,11 @@ impl Hook {
 
     /// Waits for the event of this object. Earlier events can be repeated.
     fn wait_for(&self, key: &str) -> String {
+        let begun = Instant::now();
         loop {
+            let left = TIMEOUT.saturating_sub(begun.elapsed());
             let (head, event) =
-                self.requests.recv_timeout(PATIENCE).unwrap_or_else(|_| panic!("no event of {key}"));
+                self.requests.recv_timeout(left).unwrap_or_else(|_| panic!("no event of {key}"));
             if event["Key"] == key {
                 return head;
             }
@@ -113,7 +118,7 @@ fn the_status_and_the_metrics_show_the_queue_of_a_target() {
         assert_eq!(process.s3().put("/photos?notification", rule().replace(ARN, arn)).status, 200);
         assert_eq!(process.s3().put(&format!("/photos/{key}"), "").status, 200);
     }
-    let wait = Wait::begin();
+    let begun = Instant::now();
     loop {
         let status: Value = serde_json::from_str(&process.run(&["status", "--json"]).out).unwrap();
         let metrics = String::from_utf8(process.admin().get("/metrics").body).unwrap();
@@ -126,7 +131,8 @@ fn the_status_and_the_metrics_show_the_queue_of_a_target() {
         if hook["last_error"].is_string() && is_reported {
             break;
         }
-        wait.pause(|| format!("{hook} {metrics}"));
+        assert!(begun.elapsed() < TIMEOUT, "{hook} {metrics}");
+        std::thread::sleep(Duration::from_millis(200));
     }
     assert!(process.run(&["status"]).out.contains(ARN));
     for (arguments, part) in [
@@ -193,8 +199,9 @@ fn the_status_reports_dropped_events() {
     for key in 0..1101 {
         assert_eq!(process.s3().put(&format!("/photos/{key}"), "").status, 200);
     }
-    let wait = Wait::begin();
+    let begun = Instant::now();
     while !process.run(&["status"]).out.contains("the server has dropped") {
-        wait.pause(|| format!("{:?}", process.run(&["status"])));
+        assert!(begun.elapsed() < TIMEOUT, "{:?}", process.run(&["status"]));
+        std::thread::sleep(Duration::from_millis(500));
     }
 }

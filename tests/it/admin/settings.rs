@@ -4,6 +4,8 @@
 use std::path::Path;
 use std::process::Command;
 use std::process::Stdio;
+use std::time::Duration;
+use std::time::Instant;
 
 use serde_json::Value;
 
@@ -11,7 +13,9 @@ use crate::harness::process::CommandOutput;
 use crate::harness::process::Process;
 use crate::harness::process::argument;
 use crate::harness::process::output_of;
-use crate::harness::wait::Wait;
+
+/// Maximum time for a change to appear in the log.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 fn holdall(arguments: &[&str]) -> CommandOutput {
     output_of(Command::new(env!("CARGO_BIN_EXE_holdall")).args(arguments).env_clear())
@@ -75,9 +79,10 @@ fn the_settings_in_force_are_shown_with_their_sources() {
 fn reload(process: &Process, file: &Path, text: &str, expected: &str) {
     std::fs::write(file, text).unwrap();
     process.reload();
-    let wait = Wait::begin();
+    let begun = Instant::now();
     while !process.log().contains(expected) {
-        wait.pause(|| format!("{expected} is missing in the log:\n{}", process.log()));
+        assert!(begun.elapsed() < TIMEOUT, "{expected} is missing in the log:\n{}", process.log());
+        std::thread::sleep(Duration::from_millis(50));
     }
 }
 

@@ -5,4 +5,3 @@ pub mod process;
 pub mod raw;
 pub mod relay;
 pub mod server;
-pub mod wait;

@@ -85,13 +85,6 @@ impl RawConnection {
         }
     }
 
-    /// Sends the same byte again after each pause, until a reply begins to arrive.
-    pub fn drip_until_reply(&mut self, byte: u8, pause: Duration) {
-        self.stream.set_read_timeout(Some(pause)).unwrap();
-        while self.stream.write_all(&[byte]).is_ok() && self.stream.peek(&mut [0]).is_err() {}
-        self.stream.set_read_timeout(Some(TIMEOUT)).unwrap();
-    }
-
     /// Closes the sending side of the connection.
     pub fn finish(&mut self) {
         self.stream.shutdown(Shutdown::Write).unwrap();

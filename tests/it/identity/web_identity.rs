@@ -6,6 +6,8 @@ use std::io::Write as _;
 use std::net::TcpListener;
 use std::sync::Arc;
 use std::sync::Mutex;
+use std::time::Duration;
+use std::time::Instant;
 
 use holdall::sys::clock::Clock as _;
 use holdall::sys::clock::SystemClock;
@@ -21,7 +23,6 @@ use super::actor::element;
 use super::actor::form;
 use crate::harness::raw::Reply;
 use crate::harness::server::Server;
-use crate::harness::wait::Wait;
 
 const RSA: &[u8] = include_bytes!("../../fixtures/oidc/rsa.der");
 const EC: &[u8] = include_bytes!("../../fixtures/oidc/ec.der");
@@ -189,9 +190,10 @@ fn the_status_shows_a_provider_whose_keys_cannot_be_read() {
     let token = provider.token((Algorithm::RS256, "one", RSA), &json!({}));
     assert_eq!(assume(&server, &role, &token).code(), "IDPCommunicationError");
     let admin = server.client().at(server.admin_address());
-    let wait = Wait::begin();
+    let begun = Instant::now();
     while !admin.get("/admin/v1/status").text().contains("the job identity-providers failed") {
+        assert!(begun.elapsed() < Duration::from_secs(60));
         assert!(admin.request("POST", "/admin/v1/jobs/identity-providers/start").send().status < 300);
-        wait.pause(|| "the job has not failed".to_owned());
+        std::thread::sleep(Duration::from_millis(100));
     }
 }

@@ -1,11 +1,15 @@
 //! Calls of the admin API, and the wait for a state of a server.
 
 use std::fmt::Debug;
+use std::time::Duration;
+use std::time::Instant;
 
 use serde_json::Value;
 
 use super::data::Deployment;
-use crate::harness::wait::Wait;
+
+/// Only a broken server takes this long.
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// Sends a request that must succeed, and returns the document of its reply.
 fn call(deployment: &Deployment, method: &str, path: &str, document: String) -> Value {
@@ -43,12 +47,13 @@ pub fn wait_for(deployment: &Deployment, path: &str, is_done: impl Fn(&Value) ->
 
 /// Observes a state until it meets a condition. A failure prints the last state.
 pub fn wait_until<T: Debug>(observe: impl Fn() -> T, is_done: impl Fn(&T) -> bool) {
-    let wait = Wait::begin();
+    let begun = Instant::now();
     loop {
         let state = observe();
         if is_done(&state) {
             return;
         }
-        wait.pause(|| format!("{state:?}"));
+        assert!(begun.elapsed() < TIMEOUT, "{state:?}");
+        std::thread::sleep(Duration::from_millis(100));
     }
 }

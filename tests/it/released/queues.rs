@@ -13,6 +13,8 @@ use std::net::SocketAddr;
 use std::net::TcpListener;
 use std::net::TcpStream;
 use std::sync::mpsc;
+use std::time::Duration;
+use std::time::Instant;
 
 use holdall::meta::records::ReplicationTarget;
 use serde_json::Value;
@@ -23,10 +25,12 @@ use super::data::Deployment;
 use super::data::contains;
 use super::data::elements;
 use super::rows;
-use crate::harness::wait::Wait;
 
 /// A target that rules name, and that the release did not have.
 const AWS_QUEUE: &str = "arn:aws:sqs:us-east-1:000000000000:changes";
+
+/// Time after which a queue counts as stuck.
+const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Restarts the server with targets that answer, and checks what arrives there.
 pub fn deliver(deployment: &mut Deployment) {
@@ -55,7 +59,7 @@ fn targets(deployment: &Deployment, kind: &str) -> Vec<Value> {
 
 /// Runs a job until nothing waits for its targets.
 fn drain(deployment: &Deployment, job: &str, kind: &str) {
-    let wait = Wait::begin();
+    let begun = Instant::now();
     let is_empty =
         |target: &Value| target["waiting"] == 0 && target.get("refused").is_none_or(|count| count == 0);
     loop {
@@ -65,7 +69,8 @@ fn drain(deployment: &Deployment, job: &str, kind: &str) {
         if targets.iter().all(is_empty) {
             return;
         }
-        wait.pause(|| format!("{targets:#?}"));
+        assert!(begun.elapsed() < PATIENCE, "{targets:#?}");
+        std::thread::sleep(Duration::from_millis(250));
     }
 }
 

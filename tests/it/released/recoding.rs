@@ -1,15 +1,19 @@
 //! Data of a release gets more volumes and a parity, and the job `recode` converts it to shards.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
+use std::time::Instant;
 
 use holdall::base::BlobId;
 
 use super::data::Deployment;
 use super::program::log_of;
-use crate::harness::wait::Wait;
 use crate::rig::SHARDS_FROM;
 use crate::rig::part_files::Inspection;
 use crate::rig::part_files::PartFile;
+
+/// Only a broken server takes this long.
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// Returns the files of each blob.
 pub fn part_files(deployment: &Deployment) -> BTreeMap<BlobId, Vec<PartFile>> {
@@ -35,9 +39,10 @@ fn wait_for_shards(deployment: &Deployment, long: &[BlobId]) {
         let scheme = Inspection::of(files.clone(), |path| std::fs::read(path).ok()).complete_scheme(3);
         scheme == Ok(long.contains(blob).then_some((2, 2)))
     };
-    let wait = Wait::begin();
+    let begun = Instant::now();
     while let Some((_, files)) = part_files(deployment).into_iter().find(|blob| !is_done(blob)) {
-        wait.pause(|| format!("{files:?}\n{}", log_of(deployment.volume(0).parent().unwrap())));
+        assert!(begun.elapsed() < TIMEOUT, "{files:?}\n{}", log_of(deployment.volume(0).parent().unwrap()));
+        std::thread::sleep(Duration::from_millis(500));
     }
 }
 

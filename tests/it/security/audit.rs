@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::path::PathBuf;
 use std::time::Duration;
+use std::time::Instant;
 
 use serde_json::Value;
 
@@ -12,14 +13,13 @@ use crate::harness::process::argument;
 use crate::harness::raw::RawConnection;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
-use crate::harness::wait::Wait;
 
 /// A token that must not appear in any record.
 const TOKEN: &str = "a-session-token-that-nobody-should-read";
 
 /// Waits for this number of records and returns them.
 fn records(file: &Path, number: usize) -> Vec<Value> {
-    let wait = Wait::begin();
+    let begun = Instant::now();
     loop {
         let text = std::fs::read_to_string(file).unwrap();
         for secret in [SECRET_KEY, TOKEN, "Signature=", "X-Amz-Signature", "prefix"] {
@@ -28,7 +28,8 @@ fn records(file: &Path, number: usize) -> Vec<Value> {
         if text.lines().count() >= number {
             return text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         }
-        wait.pause(|| format!("{number} records are expected: {text}"));
+        assert!(begun.elapsed() < Duration::from_secs(10), "{number} records are expected: {text}");
+        std::thread::sleep(Duration::from_millis(20));
     }
 }
 
@@ -138,15 +139,15 @@ fn every_change_has_a_record_with_each_level_and_format() {
                     let user = format!("Action=CreateUser&UserName={level}-{format}-{number}");
                     assert_eq!(root.call("iam", &user).status, 200);
                 }
-                let wait = Wait::begin();
+                let begun = Instant::now();
                 let prefix = format!("user/{level}-{format}-");
                 let count = || {
                     let log =
                         file.map_or_else(|| process.log(), |file| std::fs::read_to_string(file).unwrap());
                     log.lines().filter(|line| line.contains("CreateUser") && line.contains(&prefix)).count()
                 };
-                while count() < 20 {
-                    wait.pause(|| format!("{} of 20 records with {settings:?}", count()));
+                while count() < 20 && begun.elapsed() < Duration::from_secs(10) {
+                    std::thread::sleep(Duration::from_millis(20));
                 }
                 assert_eq!(count(), 20, "{settings:?}");
             }

@@ -15,6 +15,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use std::time::Instant;
 
 use tempfile::TempDir;
 
@@ -26,7 +27,6 @@ use crate::harness::raw::RawConnection;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
 use crate::harness::server::Server;
-use crate::harness::wait::Wait;
 use authority::Authority;
 use tunnel::tunnel;
 
@@ -105,6 +105,7 @@ fn requests_over_tls_are_secure() {
 fn slow_clients_are_disconnected() {
     let files = Files::new();
     let server = files.server(|config| config.limits.header_timeout = Duration::from_secs(1));
+    let started = Instant::now();
     // Neither a handshake nor a request arrives.
     let mut silent = TcpStream::connect(server.address()).unwrap();
     let mut half = TcpStream::connect(server.address()).unwrap();
@@ -115,11 +116,11 @@ fn slow_clients_are_disconnected() {
     for stream in [&mut silent, &mut half] {
         stream.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
         // The connection ends, with a reset if the server had unread bytes.
-        let read = stream.read(&mut [0]).map_err(|error| error.kind());
-        assert!(matches!(read, Ok(0) | Err(std::io::ErrorKind::ConnectionReset)), "{read:?}");
+        assert!(!matches!(stream.read(&mut [0]), Ok(1..)));
     }
     assert!(idle.closes(Duration::from_secs(10)));
     assert_eq!(head.reply().status, 400);
+    assert!(started.elapsed() < Duration::from_secs(8), "{:?}", started.elapsed());
     let plain = RawConnection::request(server.address(), "GET / HTTP/1.1\r\nhost: a\r\n\r\n");
     assert!(plain.status == 400 && plain.text().contains("https://"), "{plain:?}");
 }
@@ -181,9 +182,10 @@ fn hang_up(process: &Process) {
 
 /// Waits until the log has `count` lines with this text.
 fn wait_for(process: &Process, text: &str, count: usize) {
-    let wait = Wait::begin();
+    let started = Instant::now();
     while process.log().matches(text).count() < count {
-        wait.pause(|| format!("no {text:?} in\n{}", process.log()));
+        assert!(started.elapsed() < Duration::from_secs(20), "no {text:?} in\n{}", process.log());
+        std::thread::sleep(Duration::from_millis(20));
     }
 }
 

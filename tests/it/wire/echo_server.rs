@@ -82,18 +82,6 @@ pub fn short_timeouts() -> Limits {
     }
 }
 
-/// Returns limits whose timeouts are longer than any test. A connection that ends was closed for another reason.
-pub fn no_timeouts() -> Limits {
-    let day = Duration::from_secs(24 * 3600);
-    Limits {
-        header_timeout: day,
-        body_idle_timeout: day,
-        keep_alive: day,
-        shutdown_grace: day,
-        ..Limits::default()
-    }
-}
-
 async fn handle(request: HttpRequest, body: web::Payload, state: web::Data<State>) -> HttpResponse {
     state.requests.fetch_add(1, Ordering::SeqCst);
     let number = |prefix: &str| request.path().strip_prefix(prefix).map(|text| text.parse::<u64>().unwrap());

@@ -1,7 +1,9 @@
 //! Replies to clients while the metadata has no leader.
 
+use std::time::Duration;
+use std::time::Instant;
+
 use crate::harness::server::Server;
-use crate::harness::wait::Wait;
 
 /// The leader may return, so clients must retry. Every request must get status 503, and never 404.
 #[test]
@@ -12,9 +14,10 @@ fn without_a_metadata_leader_every_reply_is_503() {
     assert_eq!(client.put("/bucket/small", "x").status, 200);
     assert_eq!(client.put("/bucket/large", vec![7; 300_000]).status, 200);
     std::fs::rename(server.volume(0).join("meta"), server.volume(0).with_extension("lost")).unwrap();
-    let wait = Wait::begin();
+    let begun = Instant::now();
     while client.put("/bucket/probe", "y").status != 503 || client.get("/bucket/small").status != 503 {
-        wait.pause(|| "the server has not noticed the loss".to_owned());
+        assert!(begun.elapsed() < Duration::from_secs(20), "the server has not noticed the loss");
+        std::thread::sleep(Duration::from_millis(50));
     }
     let requests = [
         ("GET", "/"),

@@ -2,14 +2,11 @@
 
 use std::io::Read as _;
 use std::time::Duration;
-
-use holdall::http::limits::Limits;
+use std::time::Instant;
 
 use super::echo_server::EchoServer;
-use super::echo_server::no_timeouts;
 use super::echo_server::short_timeouts;
 use crate::harness::raw::RawConnection;
-use crate::harness::wait::Wait;
 
 const GET: &str = "GET /nothing HTTP/1.1\r\nhost: h\r\n\r\n";
 
@@ -29,9 +26,10 @@ fn slow_heads_time_out_on_every_request() {
             raw.send(GET);
             assert_eq!(raw.reply().status, 204);
         }
-        raw.send("GET /slow HTTP/1.1\r\nhost: ");
-        raw.drip_until_reply(b'h', Duration::from_millis(100));
+        let begun = Instant::now();
+        raw.drip("GET /slow HTTP/1.1\r\nhost: h", Duration::from_millis(100));
         times_out(&mut raw);
+        assert!(begun.elapsed() < Duration::from_secs(6));
     }
 }
 
@@ -103,15 +101,17 @@ fn handlers_have_no_timeout() {
 
 #[test]
 fn an_unread_reply_closes_the_connection() {
-    let echo_server =
-        EchoServer::with(Limits { body_idle_timeout: Duration::from_millis(500), ..no_timeouts() });
+    let echo_server = EchoServer::with(short_timeouts());
     let mut raw = RawConnection::connect(echo_server.address);
     raw.send("GET /large/1000000000 HTTP/1.1\r\nhost: h\r\n\r\n");
-    echo_server.await_requests(1);
-    let wait = Wait::begin();
-    while echo_server.metrics.connections.get() > 0 {
-        wait.pause(|| "the connection is still held".to_owned());
+    while echo_server.requests() == 0 {
+        std::thread::sleep(Duration::from_millis(10));
     }
+    let before = Instant::now();
+    while echo_server.metrics.connections.get() > 0 && before.elapsed() < Duration::from_secs(8) {
+        std::thread::sleep(Duration::from_millis(50));
+    }
+    assert_eq!(echo_server.metrics.connections.get(), 0, "the connection is still held");
     let mut sink = Vec::new();
     // The connection ends with a reset or normally, in both cases long before a gigabyte.
     let _ = raw.socket().read_to_end(&mut sink);

@@ -2,18 +2,18 @@
 
 use std::net::TcpStream;
 use std::time::Duration;
+use std::time::Instant;
 
 use holdall::http::limits::Limits;
 
 use super::echo_server::EchoServer;
-use super::echo_server::no_timeouts;
 use crate::harness::raw::RawConnection;
 
 const GET: &str = "GET /nothing HTTP/1.1\r\nhost: h\r\n\r\n";
 
 #[test]
 fn running_requests_finish_and_idle_connections_close() {
-    let mut echo_server = EchoServer::with(no_timeouts());
+    let mut echo_server = EchoServer::start();
     let address = echo_server.address;
     let mut idle = RawConnection::connect(address);
     idle.send(GET);
@@ -25,6 +25,7 @@ fn running_requests_finish_and_idle_connections_close() {
     sending.send("PUT /a HTTP/1.1\r\nhost: h\r\ncontent-length: 10\r\n\r\nabcde");
     echo_server.await_requests(3);
 
+    let begun = Instant::now();
     let stopping = std::thread::spawn(move || {
         echo_server.stop();
         assert!(!echo_server.is_in_use(), "a worker still uses the application");
@@ -38,6 +39,7 @@ fn running_requests_finish_and_idle_connections_close() {
     assert_eq!((reply.text().as_str(), reply.header("connection")), ("slept", Some("close")));
     assert!(running.closes(Duration::from_secs(2)));
     stopping.join().unwrap();
+    assert!(begun.elapsed() < Duration::from_secs(6), "{:?}", begun.elapsed());
     assert!(TcpStream::connect(address).is_err(), "it still listens");
 }
 
@@ -46,10 +48,11 @@ fn requests_are_aborted_after_the_shutdown_grace() {
     let mut echo_server =
         EchoServer::with(Limits { shutdown_grace: Duration::from_secs(1), ..Limits::default() });
     let mut running = RawConnection::connect(echo_server.address);
-    // Within the default grace period, this request would get its reply.
-    running.send("GET /sleep/8000 HTTP/1.1\r\nhost: h\r\n\r\n");
+    running.send("GET /sleep/60000 HTTP/1.1\r\nhost: h\r\n\r\n");
     echo_server.await_requests(1);
+    let begun = Instant::now();
     echo_server.stop();
     assert!(!echo_server.is_in_use(), "a worker still uses the application");
+    assert!(begun.elapsed() < Duration::from_secs(8), "{:?}", begun.elapsed());
     assert!(running.closes(Duration::from_secs(2)));
 }

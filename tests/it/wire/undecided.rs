@@ -1,23 +1,24 @@
 //! Replies to changes that find nothing to do, while an earlier commit may still take effect or be undone.
 
 use std::time::Duration;
+use std::time::Instant;
 
 use holdall::sys::failpoint;
 use holdall::sys::failpoint::Action;
 
 use crate::harness::client::Client;
 use crate::harness::server::Server;
-use crate::harness::wait::Wait;
 use crate::identity::actor::element;
 use crate::identity::actor::form;
 
 fn until<T>(what: &str, find: impl Fn() -> Option<T>) -> T {
-    let wait = Wait::begin();
+    let begun = Instant::now();
     loop {
         if let Some(found) = find() {
             return found;
         }
-        wait.pause(|| what.to_owned());
+        assert!(begun.elapsed() < Duration::from_secs(60), "waited in vain for {what}");
+        std::thread::sleep(Duration::from_millis(20));
     }
 }
 
