@@ -36,8 +36,8 @@ LIMIT = 600
 # A program without the standard harness runs all its cases in one process, and gets this multiple of the limit.
 PROGRAM_FACTOR = 4
 
-# These tests create thousands of files and simulate the faults of their disks. Their temporary files are in memory, which saves a fifth of
-# their CPU time. The others need the page cache and the direct I/O of a real file system.
+# These tests create thousands of files and simulate the faults of their disks. Their temporary files are in memory, which saves time in
+# the kernel. The others need the page cache and the direct I/O of a real file system.
 IN_MEMORY = ("crash", "model:", "sweep:", "simulator:", "jobs:", "lib:", "it: released", "it: check", "store: recovery")
 MEMORY = pathlib.Path("/dev/shm")
 MEMORY_FREE_MIN = 6 << 30
