@@ -103,6 +103,8 @@ simulate:
 bench:
 	@$(release) && benches/run.sh $(ARGS)
 
+# The report assigns inlined functions to their layers.
+profile: export CARGO_PROFILE_RELEASE_DEBUG = line-tables-only
 profile:
 	@$(release) && benches/profile.sh $(ARGS)
 

@@ -4,7 +4,7 @@
 #   HOLDALL_BIN=target/release/holdall benches/profile.sh [--only put:4KiB,list] [--duration SECONDS]
 #                                                         [--tool perf|callgrind] [--top N] [--markdown FILE]
 #
-# `make profile` builds a release and runs this script. It starts a server, puts load on it with `holdall
+# `make profile` builds a release with line tables and runs this script. It starts a server, puts load on it with `holdall
 # bench`, and samples it with `perf record`. benches/profile_report.py prints the results by layer and
 # function. If perf is not permitted, valgrind's callgrind counts instructions instead: the server is then
 # fifty times slower, and the kernel is not included. benches/results/profile.md explains how to read the

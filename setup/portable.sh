@@ -35,8 +35,7 @@ eval "$rocksdb"
 name=${target//-/_}
 export "CC_$name=${prefix}gcc" "CXX_$name=${prefix}g++" "AR_$name=${prefix}ar" "CARGO_TARGET_${name^^}_LINKER=${prefix}gcc"
 [ -z "$prefix" ] || export "BINDGEN_EXTRA_CLANG_ARGS_$name=--sysroot=$("${prefix}gcc" -print-sysroot)"
-# Backtraces keep the names of functions.
-export CARGO_PROFILE_RELEASE_DEBUG=false CARGO_TARGET_DIR=$cache/portable/$architecture
+export CARGO_TARGET_DIR=$cache/portable/$architecture
 # The crate of RocksDB asks for the shared C++ library. But the linker looks beside RocksDB first, and takes the static one from there.
 libraries=$CARGO_TARGET_DIR/libraries/$(basename "$ROCKSDB_LIB_DIR")
 mkdir -p "$libraries"
