@@ -58,6 +58,9 @@ pub(crate) struct VolumeSlot {
     latencies: Arc<Latencies>,
     lag: LagTracker,
     free_space: Arc<FreeSpace>,
+    /// Number of operations that were queued, whether they have reached the disk or not.
+    #[cfg(test)]
+    pub(crate) calls: std::sync::atomic::AtomicUsize,
 }
 
 /// Reason why a volume did not do what was requested.
@@ -136,6 +139,8 @@ impl VolumeSlot {
             latencies: Arc::default(),
             lag: LagTracker::default(),
             free_space: Arc::default(),
+            #[cfg(test)]
+            calls: 0.into(),
         }
     }
 
@@ -280,6 +285,8 @@ impl VolumeSlot {
             self.probe_if_due();
             return Err(VolumeFailure::Failed);
         }
+        #[cfg(test)]
+        self.calls.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         let (since, latencies) = (timer::now(), Arc::clone(&self.latencies));
         let mut span = trace::span(operation.name()).with("volume", || self.path.display().to_string());
         let pool = if operation == DiskOperation::Sync { &self.sync_pool } else { &self.pool };

@@ -22,6 +22,8 @@ pub use sleep::sleep_until;
 pub use sleep::timeout;
 pub use sleep::timeout_at;
 #[cfg(any(test, feature = "testing"))]
+pub use test_clock::StoppedClock;
+#[cfg(any(test, feature = "testing"))]
 pub use test_clock::TestClock;
 
 /// Interval in which a blocked thread looks whether a test has moved the clock.
@@ -36,10 +38,19 @@ pub(super) fn skipped() -> Option<Duration> {
     None
 }
 
+/// Returns the time of the machine at which a test has stopped the clock, or `None` if it runs.
+#[inline]
+fn stopped_at() -> Option<Instant> {
+    #[cfg(any(test, feature = "testing"))]
+    return test_clock::stopped_at();
+    #[cfg(not(any(test, feature = "testing")))]
+    None
+}
+
 /// Returns the monotonic time.
 #[inline]
 pub fn now() -> Instant {
-    let now = tokio::time::Instant::now().into_std();
+    let now = stopped_at().unwrap_or_else(|| tokio::time::Instant::now().into_std());
     skipped().map_or(now, |skipped| now + skipped)
 }
 
@@ -67,11 +78,12 @@ pub fn receive_within<T>(channel: &Receiver<T>, time: Duration) -> Result<T, Rec
 
 /// Blocks the thread until a message arrives, at most until the deadline.
 pub fn receive_by<T>(channel: &Receiver<T>, deadline: Instant) -> Result<T, RecvTimeoutError> {
+    let mut left = Duration::MAX;
     loop {
-        let left = deadline.saturating_duration_since(now());
+        left = left.min(deadline.saturating_duration_since(now()));
         let step = if skipped().is_some() { left.min(TEST_POLL) } else { left };
         match channel.recv_timeout(step) {
-            Err(RecvTimeoutError::Timeout) if step < left => {}
+            Err(RecvTimeoutError::Timeout) if step < left => left -= step,
             received => return received,
         }
     }

@@ -12,6 +12,7 @@ use pin_project_lite::pin_project;
 
 use super::now;
 use super::skipped;
+use super::stopped_at;
 
 /// Longest sleep. A later deadline could overflow the clock.
 const SLEEP_MAX: Duration = Duration::from_secs(30 * 365 * 86_400);
@@ -85,6 +86,9 @@ impl Future for Sleep {
         // Registered before the clock is read, so that no move in between is missed.
         #[cfg(any(test, feature = "testing"))]
         super::test_clock::wake_when_moved(context.waker());
+        if stopped_at().is_some() {
+            return if now() >= *this.deadline { Poll::Ready(()) } else { Poll::Pending };
+        }
         if let Some(skipped) = skipped() {
             let Some(real) = this.deadline.checked_sub(skipped) else { return Poll::Ready(()) };
             this.timer.as_mut().reset(real.into());

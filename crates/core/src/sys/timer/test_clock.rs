@@ -1,24 +1,37 @@
 //! A clock that tests move forward, instead of waiting.
 #![expect(clippy::expect_used, reason = "only tests use it")]
 
+use std::panic::catch_unwind;
 use std::process::Command;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
 use std::task::Waker;
 use std::time::Duration;
+use std::time::Instant;
 
 use parking_lot::Mutex;
 
 static IS_TAKEN: AtomicBool = AtomicBool::new(false);
 static SKIPPED_NANOS: AtomicU64 = AtomicU64::new(0);
 
+static STOPPED_AT: Mutex<Option<Instant>> = Mutex::new(None);
+
+/// Time of the machine after which a test counts as hung.
+const HUNG_AFTER: Duration = Duration::from_secs(120);
+
 /// The tasks that sleep.
 static SLEEPERS: Mutex<Vec<Waker>> = Mutex::new(Vec::new());
 
 /// Control of the time of the whole process: monotonic time, wall time, sleeps and timeouts. Between two moves, the time passes
-/// as on the machine.
+/// as on the machine, unless it is stopped.
 pub struct TestClock(());
+
+/// Keeps the monotonic time from passing by itself. When this is dropped, the time catches up with the machine.
+#[must_use = "the time passes again when this is dropped"]
+pub struct StoppedClock {
+    _watchdog: crossbeam_channel::Sender<()>,
+}
 
 impl TestClock {
     /// Takes control of the time. Call it first in a test: `let Some(clock) = TestClock::take() else { return };`
@@ -46,9 +59,65 @@ impl TestClock {
     /// Moves the time forward, and wakes what sleeps. Running calls to disks and servers seem to take this time too.
     pub fn advance(&self, time: Duration) {
         SKIPPED_NANOS.fetch_add(time.as_nanos().try_into().expect("less than 584 years"), Ordering::SeqCst);
-        let sleepers = std::mem::take(&mut *SLEEPERS.lock());
-        sleepers.into_iter().for_each(Waker::wake);
+        wake_sleepers();
     }
+
+    /// Stops the monotonic time, so that only [`Self::advance`] ends a sleep or a timeout. A request that ends meanwhile has waited
+    /// for no timer, and no disk seems slow, however busy the machine is. Wall time and the waits of blocked threads go on.
+    ///
+    /// A test that waits for a timer nevertheless is aborted after two minutes.
+    pub fn stop(&self) -> StoppedClock {
+        *STOPPED_AT.lock() = Some(Instant::now());
+        let (watchdog, resumed) = crossbeam_channel::bounded(0);
+        std::thread::spawn(move || {
+            let is_hung = resumed.recv_timeout(HUNG_AFTER).is_err_and(|error| error.is_timeout());
+            // A panic prints the reason, but ends only this thread.
+            if catch_unwind(|| assert!(!is_hung, "the test waits for a timer, but its clock is stopped"))
+                .is_err()
+            {
+                std::process::abort();
+            }
+        });
+        StoppedClock { _watchdog: watchdog }
+    }
+
+    /// Waits until a condition is true, also if the clock is stopped.
+    ///
+    /// # Panics
+    /// It is still false after two minutes.
+    pub async fn wait_until(&self, mut condition: impl FnMut() -> bool) {
+        let begun = Instant::now();
+        while !condition() {
+            assert!(begun.elapsed() < HUNG_AFTER, "waited in vain");
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+    }
+
+    /// Moves a stopped clock forward by exactly this time, in small steps and no faster than the time of the machine.
+    pub async fn pass(&self, mut time: Duration) {
+        while !time.is_zero() {
+            let step = time.min(super::TEST_POLL);
+            tokio::time::sleep(step).await;
+            self.advance(step);
+            time -= step;
+        }
+    }
+}
+
+impl Drop for StoppedClock {
+    fn drop(&mut self) {
+        *STOPPED_AT.lock() = None;
+        wake_sleepers();
+    }
+}
+
+fn wake_sleepers() {
+    let sleepers = std::mem::take(&mut *SLEEPERS.lock());
+    sleepers.into_iter().for_each(Waker::wake);
+}
+
+pub(super) fn stopped_at() -> Option<Instant> {
+    IS_TAKEN.load(Ordering::SeqCst).then(|| *STOPPED_AT.lock())?
 }
 
 pub(super) fn skipped() -> Option<Duration> {

@@ -40,6 +40,19 @@ fn the_test_clock_ends_the_wait_of_a_thread() {
 }
 
 #[tokio::test]
+async fn only_a_move_ends_a_sleep_on_a_stopped_clock() {
+    let Some(clock) = TestClock::take() else { return };
+    let (stopped, short) = (clock.stop(), Duration::from_millis(10));
+    let (begun, mut first, mut second) = (now(), pin!(sleep(short)), pin!(sleep(short * 2)));
+    block_for(short * 3);
+    assert_eq!((since(begun), first.as_mut().now_or_never()), (Duration::ZERO, None));
+    clock.pass(short).await;
+    assert_eq!((since(begun), first.now_or_never(), second.as_mut().now_or_never()), (short, Some(()), None));
+    drop(stopped);
+    second.await;
+}
+
+#[tokio::test]
 async fn work_that_never_waits_still_times_out() {
     let busy = async {
         loop {

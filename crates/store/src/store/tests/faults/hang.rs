@@ -7,26 +7,25 @@ use crate::sys::timer;
 async fn a_hung_volume_delays_only_the_first_requests() {
     let Some(clock) = TestClock::take() else { return };
     for on in [On::Everything, On::Creates, On::Writes, On::Syncs] {
-        let ward = Ward::new(3, 3).await;
-        ward.put("old", &body_of("old")).await;
+        let (_stopped, ward) = (clock.stop(), Ward::new(3, 3).await);
+        // A hung volume is overtaken soon only by one that is known to be fast.
+        while (0..3).any(|number| ward.slot(number).latencies().reads().is_zero()) {
+            ward.put("old", &body_of("old")).await;
+            ward.get("old").await;
+        }
         ward.break_volume(1, on, Fault::Hang);
-        let mut gets = Times::default();
         for key in ["a", "b", "c"] {
-            ward.put(key, &body_of(key)).await;
-            gets.add(ward.get(key).await);
+            select(pin!(ward.put(key, &body_of(key))), pin!(clock.pass(MAX_WAIT))).await;
+            ward.get_past(1, key, &clock).await;
             // After the longest time that a call may take, the volume would have failed at once.
             assert!(key != "a" || ward.health(1) == VolumeHealth::Suspect, "{on:?}");
         }
-        gets.were_at_once();
         assert!(!matches!(ward.health(1), VolumeHealth::Healthy | VolumeHealth::Suspect), "{on:?}");
-        let (mut puts, mut gets) = (Times::default(), Times::default());
         for key in ["d", "e", "f"] {
-            puts.add(ward.put(key, &body_of(key)).await);
-            gets.add(ward.get(key).await);
-            gets.add(ward.get("old").await);
+            ward.put(key, &body_of(key)).await;
+            ward.get_past(1, key, &clock).await;
+            ward.get_past(1, "old", &clock).await;
         }
-        puts.were_at_once();
-        gets.were_at_once();
         assert_eq!(ward.missing(), [1; 6], "{on:?}");
         ward.faults.repair();
         assert_eq!(ward.probe(1, &clock).await, VolumeHealth::Suspect);
@@ -77,17 +76,15 @@ async fn another_volume_takes_the_copy_of_a_hung_one() {
 
 #[tokio::test]
 async fn writes_fail_soon_if_the_quorum_needs_a_hung_volume() {
+    let Some(clock) = TestClock::take() else { return };
     let ward = Ward::new(2, 2).await;
     ward.break_volume(1, On::Everything, Fault::Hang);
     let uploads = (0..4).map(|_| ward.stage(b"x".repeat(LARGE).leak()));
     let staged = timer::timeout(MAX_WAIT, join_all(uploads)).await.unwrap();
     assert!(staged.iter().all(|staged| matches!(staged, Err(StageError::Store(Error::Unavailable { .. })))));
     // The volume has failed: the next upload is refused without a call that may hang.
-    let mut late = Times::default();
+    let _stopped = clock.stop();
     for _ in 0..3 {
-        let begun = timer::now();
         assert!(ward.stage(&body_of("late")).await.is_err());
-        late.add(timer::since(begun));
     }
-    late.were_at_once();
 }

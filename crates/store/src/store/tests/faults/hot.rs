@@ -46,18 +46,14 @@ async fn a_small_range_caches_its_complete_block() {
 
 #[tokio::test]
 async fn blocks_of_a_fast_volume_are_not_cached() {
-    // On a busy machine any volume is slow now and then.
-    for _ in 0..TRIES {
-        let ward = Ward::new(1, 1).await;
-        for key in ["a", "b", "c", "a", "b", "c"] {
-            ward.put(key, &body_of(key)).await;
-            ward.get(key).await;
-        }
-        if ward.hot_blocks_kept() == 0 {
-            return;
-        }
+    let Some(clock) = TestClock::take() else { return };
+    let _stopped = clock.stop();
+    let ward = Ward::new(1, 1).await;
+    for key in ["a", "b", "c", "a", "b", "c"] {
+        ward.put(key, &body_of(key)).await;
+        ward.get(key).await;
     }
-    panic!("blocks are cached in every try");
+    assert_eq!(ward.hot_blocks_kept(), 0);
 }
 
 /// The first copy of some blobs is on a slow volume. Blocks that were read from the other copy are kept in

@@ -1,4 +1,6 @@
 //! Faults of volumes, one file for each: the replies that clients get, and the state afterwards.
+//!
+//! Many tests stop the clock. Their requests therefore show that they wait for no timeout, merely by ending.
 
 mod bit_flip;
 mod disk;
@@ -19,8 +21,11 @@ mod write_error;
 mod zero_length;
 
 use std::path::Path;
+use std::pin::pin;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+
+use futures_util::future::select;
 
 use super::*;
 use crate::local::LAG_MAX;
@@ -39,31 +44,8 @@ const EIO: i32 = 5;
 const EROFS: i32 = 30;
 const ENOSPC: i32 = 28;
 
-/// Longer than a request on healthy volumes takes in these tests, and shorter than the timeout for a slow
-/// copy.
-const AT_ONCE: Duration = Duration::from_millis(800);
-
 /// Maximum wait for something that must happen. Only a broken store takes this long, not a busy machine.
 const MAX_WAIT: Duration = Duration::from_secs(120);
-
-/// Number of tries of a test that needs an answer in time. A busy machine is too slow in some, but not in all.
-const TRIES: usize = 20;
-
-/// Durations of similar requests. A busy machine delays some of them, but a volume that requests wait for
-/// delays all.
-#[derive(Default)]
-struct Times(Vec<Duration>);
-
-impl Times {
-    fn add(&mut self, took: Duration) {
-        self.0.push(took);
-    }
-
-    #[track_caller]
-    fn were_at_once(&self) {
-        assert!(self.0.iter().any(|took| *took < AT_ONCE), "{:?}", self.0);
-    }
-}
 
 /// Store on volumes whose disks can be made to fail.
 struct Ward {
@@ -89,40 +71,48 @@ impl Ward {
         self.faults.add(self.fixture.volumes[number].root(), on, fault);
     }
 
-    async fn put(&self, key: &str, body: &[u8]) -> Duration {
-        let begun = timer::now();
+    async fn put(&self, key: &str, body: &[u8]) {
         self.fixture.put(&self.bucket, key, body).await;
-        timer::since(begun)
     }
 
     async fn stage(&self, body: &[u8]) -> Result<Staged, StageError> {
         self.fixture.store.blobs().stage(&mut Body::new(body), plan(ExpectedDigests::default())).await
     }
 
-    async fn get(&self, key: &str) -> Duration {
-        let expected = body_of(key);
-        let begun = timer::now();
-        let read = self.fixture.get(&self.bucket, key).await;
-        let took = timer::since(begun);
-        assert!(read.unwrap() == expected, "{key}");
-        took
+    async fn get(&self, key: &str) {
+        assert!(self.fixture.get(&self.bucket, key).await.unwrap() == body_of(key), "{key}");
+    }
+
+    /// Reads a key on a stopped clock, which moves only from the first call to a hung volume until another copy is asked. That must
+    /// be sooner than the timeout for a slow copy.
+    async fn get_past(&self, hung: usize, key: &str, clock: &TestClock) {
+        let slot = self.slot(hung);
+        let (begun, calls, hedged) = (timer::now(), slot.calls.load(Ordering::Relaxed), self.hedged());
+        let overtake = async {
+            clock.wait_until(|| slot.calls.load(Ordering::Relaxed) > calls).await;
+            while self.hedged() == hedged {
+                clock.pass(Duration::from_millis(5)).await;
+                tokio::task::yield_now().await;
+            }
+            std::future::pending::<()>().await;
+        };
+        select(pin!(self.get(key)), pin!(overtake)).await;
+        assert!(timer::since(begun) < LAG_MAX * 4 / 5, "{:?}", timer::since(begun));
+    }
+
+    fn slot(&self, number: usize) -> Arc<VolumeSlot> {
+        let members = self.fixture.store.local_volumes.members();
+        Arc::clone(members.slot(self.fixture.volumes[number].id()).unwrap())
     }
 
     fn health(&self, number: usize) -> VolumeHealth {
-        let id = self.fixture.volumes[number].id();
-        let members = self.fixture.store.local_volumes.members();
-        members.slot(id).unwrap().health()
+        self.slot(number).health()
     }
 
     /// Moves the clock to the next probe of a failed volume, and returns the health after that probe.
     async fn probe(&self, number: usize, clock: &TestClock) -> VolumeHealth {
-        let members = self.fixture.store.local_volumes.members();
-        let slot = members.slot(self.fixture.volumes[number].id()).unwrap();
-        let end_of_probe = async || {
-            while slot.is_probing() {
-                timer::sleep(Duration::from_millis(1)).await;
-            }
-        };
+        let slot = self.slot(number);
+        let end_of_probe = || clock.wait_until(|| !slot.is_probing());
         // Reads that a request has stopped waiting for count as failures after `LAG_MAX`. One that expired with the next move of the
         // clock would open the circuit after the probe has begun.
         clock.advance(LAG_MAX);
@@ -174,19 +164,18 @@ fn change(path: &Path, change: impl FnOnce(&mut Vec<u8>)) {
 /// Damages one copy after the other. While one is valid, reads are correct and the damage is in the repair
 /// queue.
 async fn damaged_copies_are_passed_over(damage: impl Fn(&Path)) {
+    let Some(clock) = TestClock::take() else { return };
+    let _stopped = clock.stop();
     for first in 0..3 {
-        // On a busy machine, the volumes would count as slow, and the last read would come from memory.
-        let ward = Ward::with(3, Settings { hot_memory_bytes: 0, ..settings(3) }).await;
+        let ward = Ward::new(3, 3).await;
         ward.put("key", &body_of("key")).await;
         let files = ward.fixture.files();
         assert_eq!(files.len(), 3);
         for step in 0..2 {
             damage(&files[(first + step) % 3].1);
-            let mut gets = Times::default();
             for _ in 0..3 {
-                gets.add(ward.get("key").await);
+                ward.get("key").await;
             }
-            gets.were_at_once();
         }
         for number in 0..3 {
             assert_eq!(ward.health(number), VolumeHealth::Healthy, "the disk has answered");

@@ -1,7 +1,9 @@
 //! Slow volumes. A volume that hangs cannot have answered, so a request that ends meanwhile did not wait for it, even on a
-//! busy machine. Tests that need an answer in time repeat a try in which the machine was too slow.
+//! busy machine.
 
 use std::time::Instant;
+
+use futures_util::future::join;
 
 use super::*;
 use crate::sys::timer;
@@ -12,13 +14,10 @@ const LAG: Duration = Duration::from_secs(1);
 /// The shortest time between two trials of a suspended volume, in tests (`TRIAL_INTERVAL_MIN` in `store::volumes::local`).
 const REST: Duration = Duration::from_millis(200);
 
-impl Ward {
-    fn slot(&self, number: usize) -> Arc<VolumeSlot> {
-        Arc::clone(
-            self.fixture.store.local_volumes.members().slot(self.fixture.volumes[number].id()).unwrap(),
-        )
-    }
+/// The trials in a row that end a suspension (`TRIALS` in `local::lag`).
+const TRIALS: usize = 8;
 
+impl Ward {
     fn copies_dropped(&self) -> u64 {
         self.fixture.store.local_volumes.metrics().copies_dropped.get()
     }
@@ -41,22 +40,20 @@ async fn a_slow_read_is_overtaken_by_another_copy() {
 
 #[tokio::test]
 async fn a_volume_that_was_overtaken_and_answers_in_time_is_healthy() {
-    // A busy machine can be too slow in some tries, but not in all.
-    for _ in 0..TRIES {
-        let ward = Ward::new(2, 2).await;
-        ward.put("key", &body_of("key")).await;
-        let first = ward.first_volume();
-        ward.break_volume(first, On::Reads, Fault::Hang);
-        ward.get("key").await;
-        assert!(ward.hedged() > 0);
-        ward.faults.repair();
-        // Reads that were overtaken are judged after this time.
-        timer::sleep(LAG + LAG / 4).await;
-        if ward.health(first) == VolumeHealth::Healthy {
-            return;
-        }
-    }
-    panic!("the volume is never healthy");
+    let Some(clock) = TestClock::take() else { return };
+    let _stopped = clock.stop();
+    let ward = Ward::new(2, 2).await;
+    ward.put("key", &body_of("key")).await;
+    let (first, runtime) = (ward.first_volume(), tokio::runtime::Handle::current().metrics());
+    let tasks = runtime.num_alive_tasks();
+    ward.break_volume(first, On::Reads, Fault::Hang);
+    ward.get_past(first, "key", &clock).await;
+    assert!(ward.hedged() > 0);
+    ward.faults.repair();
+    // A task waits for the read that was overtaken, and judges it.
+    clock.wait_until(|| runtime.num_alive_tasks() <= tasks).await;
+    clock.pass(LAG + LAG / 4).await;
+    assert_eq!(ward.health(first), VolumeHealth::Healthy);
 }
 
 #[tokio::test]
@@ -99,15 +96,17 @@ async fn a_volume_whose_reads_hang_is_not_read_any_more() {
 
 #[tokio::test]
 async fn a_slow_sync_is_waited_for() {
-    for _ in 0..TRIES {
-        let ward = Ward::new(3, 3).await;
-        ward.break_volume(1, On::Syncs, Fault::Slow(LAG / 5));
-        if ward.put("key", &body_of("key")).await < LAG {
-            assert!(ward.missing().is_empty());
-            return;
-        }
-    }
-    panic!("no write ends before a slow volume is given up");
+    let Some(clock) = TestClock::take() else { return };
+    let _stopped = clock.stop();
+    let ward = Ward::new(3, 3).await;
+    ward.break_volume(1, On::Syncs, Fault::Hang);
+    let delay = async {
+        clock.wait_until(|| ward.hits() > 0).await;
+        clock.pass(LAG * 2 / 5).await;
+        ward.faults.repair();
+    };
+    join(ward.put("key", &body_of("key")), delay).await;
+    assert!(ward.missing().is_empty());
 }
 
 #[tokio::test]
@@ -158,6 +157,8 @@ async fn writes_do_not_wait_for_a_resting_volume() {
 
 #[tokio::test]
 async fn reads_ask_a_resting_volume_last() {
+    let Some(clock) = TestClock::take() else { return };
+    let _stopped = clock.stop();
     let ward = Ward::with(3, Settings { hot_memory_bytes: 0, ..settings(3) }).await;
     let keys: Vec<_> = (0..24).map(|number| format!("k{number}")).collect();
     for key in &keys {
@@ -165,38 +166,27 @@ async fn reads_ask_a_resting_volume_last() {
     }
     ward.slot(1).suspend();
     ward.break_volume(1, On::Reads, Fault::Slow(LAG * 2 / 5));
-    // On a busy machine some reads from the other volumes are slow too, but not in every pass.
-    for _ in 0..TRIES {
-        let before = ward.hedged();
-        for key in &keys {
-            ward.get(key).await;
-        }
-        if ward.hedged() == before {
-            return;
-        }
+    for key in &keys {
+        ward.get(key).await;
     }
-    panic!("some reads wait for the volume each time");
+    assert_eq!(ward.hits(), 0);
 }
 
 #[tokio::test]
 async fn a_resting_volume_that_keeps_pace_gets_copies_again() {
+    let Some(clock) = TestClock::take() else { return };
+    let _stopped = clock.stop();
     let ward = Ward::new(3, 3).await;
     ward.slot(1).suspend();
     assert_eq!(ward.health(1), VolumeHealth::Suspect);
-    let begun = timer::now();
-    while ward.slot(1).is_suspended() {
-        assert!(timer::since(begun) < MAX_WAIT);
+    clock.advance(REST);
+    for _ in 0..TRIALS {
+        assert!(ward.slot(1).is_suspended());
         ward.put("key", &body_of("key")).await;
-        timer::sleep(Duration::from_millis(20)).await;
     }
-    for _ in 0..TRIES {
-        let before = ward.missing().len();
-        if ward.put("key", &body_of("key")).await < LAG {
-            assert_eq!(ward.missing().len(), before);
-            return;
-        }
-    }
-    panic!("no write ends before a slow volume is given up");
+    assert!(!ward.slot(1).is_suspended());
+    ward.put("key", &body_of("key")).await;
+    assert!(ward.missing().is_empty());
 }
 
 #[tokio::test]

@@ -12,21 +12,19 @@ fn make_directory(path: &Path) {
 #[tokio::test]
 async fn nothing_is_written_to_the_mount_point_of_a_vanished_volume() {
     let Some(clock) = TestClock::take() else { return };
+    let _stopped = clock.stop();
     let ward = Ward::new(3, 3).await;
     ward.put("old", &body_of("old")).await;
     let root = ward.fixture.volumes[1].root().to_owned();
     let away = root.with_extension("away");
     rename(&root, &away);
     make_directory(&root);
-    let (mut puts, mut gets) = (Times::default(), Times::default());
     for (number, key) in ["a", "b", "c", "d"].into_iter().enumerate() {
-        puts.add(ward.put(key, &body_of(key)).await);
-        gets.add(ward.get(key).await);
-        gets.add(ward.get("old").await);
+        ward.put(key, &body_of(key)).await;
+        ward.get(key).await;
+        ward.get("old").await;
         assert!(ward.missing().len() > number);
     }
-    puts.were_at_once();
-    gets.were_at_once();
     assert!(!matches!(ward.health(1), VolumeHealth::Healthy));
     assert_ne!(ward.probe(1, &clock).await, VolumeHealth::Healthy);
     assert_eq!(std::fs::read_dir(&root).unwrap().count(), 0, "nothing was written where no volume is");

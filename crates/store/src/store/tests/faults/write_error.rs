@@ -3,16 +3,15 @@ use super::*;
 #[tokio::test]
 async fn a_failed_copy_is_dropped_and_queued_for_repair() {
     let Some(clock) = TestClock::take() else { return };
+    let _stopped = clock.stop();
     for on in [On::Creates, On::Writes, On::Syncs] {
         let ward = Ward::new(3, 3).await;
         ward.break_volume(1, on, Fault::Errno(EIO));
-        let mut puts = Times::default();
         for (number, key) in ["a", "b", "c", "d"].into_iter().enumerate() {
-            puts.add(ward.put(key, &body_of(key)).await);
+            ward.put(key, &body_of(key)).await;
             assert_eq!(ward.missing(), vec![1; number + 1], "{on:?}");
             ward.get(key).await;
         }
-        puts.were_at_once();
         assert!(matches!(ward.health(1), VolumeHealth::ReadOnly), "{on:?}");
         ward.faults.repair();
         assert_eq!(ward.probe(1, &clock).await, VolumeHealth::Suspect);
