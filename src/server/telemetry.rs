@@ -136,17 +136,20 @@ const RELEASED_TARGETS: [(&str, &str); 4] = [
     ("resources", "store"),
 ];
 
-/// Removes the name of an internal crate from the target in a line, so that filters and alerts on `holdall::store` do not depend
-/// on the crate of a module. `before` is the text in front of the target.
+/// Returns the target that replaces one in an internal crate, so that filters and alerts on `holdall::store` do not depend on the
+/// crate of a module.
+fn stable_target(target: &str) -> Option<String> {
+    let (_, module) = target.split_once("::").filter(|(name, _)| name.starts_with("holdall_"))?;
+    let moved = RELEASED_TARGETS.iter().find_map(|(now, then)| Some((*then, module.strip_prefix(now)?)));
+    let (start, rest) = moved.unwrap_or(("", module));
+    Some(format!("holdall::{start}{rest}"))
+}
+
+/// Gives the line of an event its stable target. `before` is the text in front of the target.
 fn with_stable_target(line: String, before: &str, event: &Event<'_>) -> String {
     let target = event.metadata().target();
-    match target.split_once("::").filter(|(name, _)| name.starts_with("holdall_")) {
-        Some((_, module)) => {
-            let moved =
-                RELEASED_TARGETS.iter().find_map(|(now, then)| Some((*then, module.strip_prefix(now)?)));
-            let (start, rest) = moved.unwrap_or(("", module));
-            line.replacen(&format!("{before}{target}"), &format!("{before}holdall::{start}{rest}"), 1)
-        }
+    match stable_target(target) {
+        Some(stable) => line.replacen(&format!("{before}{target}"), &format!("{before}{stable}"), 1),
         None => line,
     }
 }
@@ -291,6 +294,9 @@ const fn level(level: Level) -> LevelFilter {
     }
 }
 
+#[cfg(test)]
+#[path = "telemetry_targets_tests.rs"]
+mod targets_tests;
 #[cfg(test)]
 #[path = "telemetry_tests.rs"]
 mod tests;

@@ -145,10 +145,11 @@ impl AccessLogJob {
                 tracing::warn!(bucket = source.name, "{refusal}");
                 self.refusals.lock().insert(name, LogRefusal::Grants(refusal))
             }
-            ReportOutcome::Refused(reason) => self.refusals.lock().insert(
-                name,
-                LogRefusal::Log(self.writer.log_refusal(&source.name, &logging.bucket, reason)),
-            ),
+            ReportOutcome::Refused(reason) => {
+                let refusal = self.writer.describe_refusal(&source.name, &logging.bucket, reason);
+                tracing::warn!(bucket = source.name, target = logging.bucket, "{refusal}");
+                self.refusals.lock().insert(name, LogRefusal::Log(refusal))
+            }
         };
         Ok(())
     }

@@ -105,14 +105,12 @@ pub enum ReportOutcome {
 }
 
 impl ReportWriter {
-    /// Logs that a target has refused a report, and returns that sentence for the status.
-    pub fn log_refusal(&self, source: &str, target: &str, reason: &str) -> String {
-        let refusal = format!(
+    /// Returns the sentence for the log and the status that a target has refused a report.
+    pub fn describe_refusal(&self, source: &str, target: &str, reason: &str) -> String {
+        format!(
             "{} has discarded a report about the bucket {source} for the target {target:?}: {reason}",
             self.service
-        );
-        tracing::warn!(bucket = source, target, "{refusal}");
-        refusal
+        )
     }
 
     /// Writes a report.

@@ -118,7 +118,7 @@ impl Report {
         if let ReportOutcome::Refused(reason) =
             self.write_report(writer, &file.key, body, content_type).await?
         {
-            self.refusal = Some(writer.log_refusal(&self.source.name, &self.inventory.bucket, reason));
+            self.refusal = Some(self.log_refusal(writer, reason));
             return Ok(None);
         }
         self.files.push(file);
@@ -214,11 +214,19 @@ impl Report {
             if let ReportOutcome::Refused(reason) =
                 self.write_report(writer, &key, body, content_type).await?
             {
-                self.refusal = Some(writer.log_refusal(&self.source.name, target, reason));
+                self.refusal = Some(self.log_refusal(writer, reason));
                 break;
             }
         }
         Ok(())
+    }
+
+    /// Logs that the target has refused a file, and returns that sentence for the status.
+    fn log_refusal(&self, writer: &ReportWriter, reason: &str) -> String {
+        let (bucket, target) = (&self.source.name, &self.inventory.bucket);
+        let refusal = writer.describe_refusal(bucket, target, reason);
+        tracing::warn!(bucket, target, "{refusal}");
+        refusal
     }
 
     fn manifest(&self) -> String {
