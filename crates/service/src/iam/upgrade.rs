@@ -1,4 +1,4 @@
-//! Adds the rows of format 4 to IAM data of earlier formats. `ops::upgrade` runs these steps once.
+//! Adds the rows of later formats to IAM data of earlier ones. `ops::upgrade` runs these steps once.
 
 use super::Error;
 use super::IamService;
@@ -14,10 +14,12 @@ use crate::store::Transaction;
 use crate::store::identity_keys;
 use crate::store::records::Account;
 use crate::store::records::CredentialState;
+use crate::store::records::FileShare;
 use crate::store::records::Invitation;
 use crate::store::records::Login;
 use crate::store::records::Record;
 use crate::store::records::Role;
+use crate::store::records::User;
 
 impl IamService {
     /// Returns whether the upgrade is complete.
@@ -25,11 +27,16 @@ impl IamService {
         Ok(self.record::<CredentialState>(&identity_keys::root_state()).await?.is_some())
     }
 
-    /// Binds all trust policies to the users and roles that have their names now.
-    pub(crate) async fn upgrade_accounts(&self) -> Result<(), Error> {
+    /// Returns the main account and all others.
+    pub(crate) async fn all_accounts(&self) -> Result<Vec<AccountId>, Error> {
         let mut accounts = vec![AccountId::MAIN];
         self.for_each_row(identity_keys::accounts(), |_, account: Account| accounts.push(account.id)).await?;
-        for account in accounts {
+        Ok(accounts)
+    }
+
+    /// Binds all trust policies to the users and roles that have their names now.
+    pub(crate) async fn upgrade_accounts(&self) -> Result<(), Error> {
+        for account in self.all_accounts().await? {
             let mut roles = Vec::new();
             self.for_each_row(identity_keys::roles(account), |_, role: Role| roles.push(role)).await?;
             for role in roles {
@@ -51,6 +58,21 @@ impl IamService {
             self.upgrade_invitations(account).await?;
         }
         Ok(())
+    }
+
+    /// Returns the shares that releases before format 14 listed for a user, although they may give no access now, and then those of
+    /// the user's disabled groups.
+    pub(crate) async fn shares_at_upgrade(
+        &self,
+        account: AccountId,
+        user: &User,
+    ) -> Result<[Vec<(String, FileShare)>; 2], Error> {
+        let (mut listed, mut hidden) = (self.drop_orphans(account, &user.id).await?, Vec::new());
+        for group in self.memberships(account, user).await? {
+            let shares = if group.is_disabled { &mut hidden } else { &mut listed };
+            shares.extend(self.drop_orphans(account, &group.id).await?);
+        }
+        Ok([listed, hidden])
     }
 
     /// Returns the buckets of all home folders.

@@ -22,8 +22,18 @@ impl Service {
     pub async fn upgrade(&self) -> Result<(), Error> {
         self.upgrade_to_format_4().await?;
         self.upgrade_files().await?;
+        self.upgrade_to_format_14().await
+    }
+
+    async fn upgrade_to_format_14(&self) -> Result<(), Error> {
+        let sites = self.store.sites();
+        if !sites.needs_format_14().await? {
+            return Ok(());
+        }
         self.iam.index_claims().await?;
-        Ok(self.store.sites().upgrade_to_format_14().await?)
+        self.record_place_names().await?;
+        sites.upgrade_to_format_14().await?;
+        Ok(sites.finish_format_14().await?)
     }
 
     /// Binds stored policies to unique ids, charges open uploads to their quotas, and gives home folders their limits.

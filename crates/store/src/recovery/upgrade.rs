@@ -8,20 +8,30 @@ use crate::recovery::standby::Sites;
 use crate::store::Error;
 
 impl Sites<'_> {
-    /// Ends the shares of deleted team folders, and looks for the versions that a promotion has left unreplicated, unless that was
-    /// done. A standby gets the result from its primary.
+    /// Returns whether this site must still upgrade its data. A standby gets the result from its primary.
+    pub async fn needs_format_14(self) -> Result<bool, Error> {
+        Ok(self.store.role().current().await?.is_primary()
+            && self.store.metadata.get::<Empty>(&SystemRow::Upgraded14.row()).await?.is_none())
+    }
+
+    /// Ends the shares of deleted team folders, and looks for the versions that a promotion has left unreplicated, unless the
+    /// upgrade is finished.
     pub async fn upgrade_to_format_14(self) -> Result<(), Error> {
-        let (done, role) = (SystemRow::Upgraded14.row(), self.store.role().current().await?);
-        if !role.is_primary() || self.store.metadata.get::<Empty>(&done).await?.is_some() {
+        if !self.needs_format_14().await? {
             return Ok(());
         }
         let ended = self.store.sharing().end_unbound_shares().await?;
         if ended > 0 {
             tracing::warn!(ended, "shares of deleted team folders were revoked");
         }
-        if role.state.is_some_and(|state| state.term > 1) {
+        if self.store.role().current().await?.state.is_some_and(|state| state.term > 1) {
             change_targets(self.store, |state| state.demand(DuePass::Promotion)).await?;
         }
-        self.store.put_row(done, &Empty).await
+        Ok(())
+    }
+
+    /// Records that the store and all layers above it have upgraded their data.
+    pub async fn finish_format_14(self) -> Result<(), Error> {
+        self.store.put_row(SystemRow::Upgraded14.row(), &Empty).await
     }
 }

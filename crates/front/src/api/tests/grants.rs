@@ -27,7 +27,7 @@ impl Server {
         assert_eq!(self.call("iam", &call).await.status, 200);
     }
 
-    async fn set_disabled(&self, user: &str, disabled: bool) {
+    pub(super) async fn set_disabled(&self, user: &str, disabled: bool) {
         let document = json!({ "user": user, "disabled": disabled });
         assert_eq!(self.api(Some(&root()), "PUT", "login", &document).await.0, 200);
     }

@@ -90,6 +90,46 @@ async fn the_path_of_a_share_never_leads_to_a_stranger() {
     assert_eq!(reachable().await, ["of-ada"]);
 }
 
+#[actix_rt::test]
+async fn an_upgrade_reserves_the_names_of_shares_that_end_before_the_next_access() {
+    for (is_group, is_disabled) in [(false, false), (true, false), (false, true)] {
+        let server = Server::new();
+        let (ada, eve) = (server.registered("ada", 1000).await, server.registered("eve", 1000).await);
+        server.registered("bob", 1000).await;
+        server.call("iam", "Action=CreateGroup&GroupName=staff").await;
+        for name in ["ada", "bob"] {
+            server.call("iam", &format!("Action=AddUserToGroup&GroupName=staff&UserName={name}")).await;
+        }
+        ada.put(&["Project/of-ada"]).await;
+        eve.put(&["Project/of-eve"]).await;
+        let share = json!({ "key": "Project/", "name": "bob", "access": "change" });
+        let with_group = json!({ "key": "Project/", "name": "staff", "is_group": true, "access": "change" });
+        // As in an earlier release, no name is stored yet.
+        let id =
+            ada.call("PUT", "shares", if is_group { with_group } else { share.clone() }).await["id"].clone();
+        if is_disabled {
+            server.set_disabled("ada", true).await;
+        }
+        server.service.upgrade().await.unwrap();
+        if !is_disabled {
+            ada.call("DELETE", "shares", json!({ "key": "Project/", "id": id })).await;
+        }
+        eve.call("PUT", "shares", share.clone()).await;
+        let status = async |file: &str| {
+            server
+                .get_from_drive(1, &format!("bob:{PASSWORD}"), &format!("Shared with me/Project/{file}"))
+                .await
+                .status
+        };
+        assert_eq!(status("of-eve").await, 404);
+        match is_disabled {
+            true => server.set_disabled("ada", false).await,
+            false => drop(ada.call("PUT", "shares", share).await),
+        }
+        assert_eq!(status("of-ada").await, 200);
+    }
+}
+
 /// Returns a request with a method of WebDAV.
 fn request(method: &str, path: &str) -> TestRequest {
     TestRequest::with_uri(path).method(method.parse().unwrap())

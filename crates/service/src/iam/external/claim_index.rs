@@ -157,14 +157,9 @@ impl IamService {
         Ok(found.pop().flatten().filter(|_| names.len() < CANDIDATES_MAX && found.is_empty()))
     }
 
-    /// Adds the people of earlier formats to the index, at the first start with format 14. A standby gets the rows from its primary.
+    /// Adds the people of earlier formats to the index, at the first start with format 14.
     pub(crate) async fn index_claims(&self) -> Result<(), Error> {
         let (rows, mut after) = (self.store.identities(), None);
-        if rows.get::<Empty>(&SystemRow::Upgraded14.row()).await?.is_some()
-            || !self.store.role().current().await?.is_primary()
-        {
-            return Ok(());
-        }
         loop {
             let people =
                 rows.scan::<ExternalUser>(identity_keys::external_user(""), after.clone(), BATCH).await?;

@@ -159,6 +159,15 @@ impl Service {
         let turn = self.file_calls.reserve(&context.budget_holder(), 1).await?;
         Ok(FileLayer { service: self, context, caller, _turn: Some(turn) })
     }
+
+    /// Reads a bucket for the file layer, or returns `None` if it does not exist.
+    async fn find_for_files(&self, name: &str) -> Result<Option<OpenBucket>, Error> {
+        let Ok(name) = BucketName::new(name) else { return Ok(None) };
+        let buckets = self.request_buckets(Some(&name)).await?;
+        let Some(row) = buckets.target().cloned() else { return Ok(None) };
+        let files = configured::<BucketFiles>(&row.record)?.unwrap_or_default();
+        Ok(Some(OpenBucket { name, row, buckets, files }))
+    }
 }
 
 fn object_key(key: &str) -> Result<ObjectKey, Error> {
@@ -201,11 +210,7 @@ impl FileLayer<'_> {
 
     /// Reads a bucket, or returns `None` if it does not exist. This needs no permission.
     async fn find(&self, name: &str) -> Result<Option<OpenBucket>, Error> {
-        let Ok(name) = BucketName::new(name) else { return Ok(None) };
-        let buckets = self.service.request_buckets(Some(&name)).await?;
-        let Some(row) = buckets.target().cloned() else { return Ok(None) };
-        let files = configured::<BucketFiles>(&row.record)?.unwrap_or_default();
-        Ok(Some(OpenBucket { name, row, buckets, files }))
+        self.service.find_for_files(name).await
     }
 
     async fn open(&self, name: &str) -> Result<OpenBucket, Error> {

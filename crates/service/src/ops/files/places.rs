@@ -10,11 +10,14 @@ use super::OpenBucket;
 use super::drive::PlaceList;
 use super::names;
 use super::shares::ShareAccess;
+use crate::base::AccountId;
 use crate::base::Principal;
 use crate::iam::home;
 use crate::ops::Error;
+use crate::ops::Service;
 use crate::policy::RequiredPermission;
 use crate::s3::error_code::ErrorCode;
+use crate::store::records::FileShare;
 use crate::store::sharing::is_folder;
 
 /// Buckets of policies that are examined.
@@ -107,42 +110,38 @@ impl Places {
     }
 }
 
-impl FileLayer<'_> {
-    /// Returns the places of the caller.
-    pub async fn places(&self) -> Result<Places, Error> {
-        let (iam, mut places, mut known) = (self.service.iam(), Places::default(), BTreeSet::new());
-        if let Some(bucket) = self.service.home_folder(self.caller).await?
-            && let Some(home) = self.find(&bucket).await?
-        {
-            places.home = Some(self.space(&home, ShareAccess::Change).await?);
-            known.insert((bucket, String::new()));
-        }
-        let mut shares = iam.received_shares(self.caller).await?;
-        if let Principal::User { name, .. } = &self.caller.principal
-            && shares.iter().any(|(_, share)| share.owner.is_some())
-        {
-            // A blocked sender can still share with a group of the caller.
-            let profile = iam.profile(self.caller.account, name).await?;
-            shares.retain(|(_, share)| !profile.blocks(share));
-        }
+impl Service {
+    /// Adds the places of shares that the user with this unique id has got. `known` has bucket and key of each place so far.
+    pub(super) async fn add_received(
+        &self,
+        places: &mut Places,
+        known: &mut BTreeSet<(String, String)>,
+        account: AccountId,
+        user_id: &str,
+        mut shares: Vec<(String, FileShare)>,
+    ) -> Result<(), Error> {
         // Of several shares of one place, the list shows the one with the most rights.
         shares.sort_by_key(|(_, share)| !share.may_change);
         for (id, share) in shares {
             let handed_over = share.is_ownership();
-            let is_own = !handed_over && share.owner_id() == Some(&self.caller.user_id());
+            let is_own = !handed_over && share.owner_id() == Some(user_id);
             let is_new = !is_own && known.insert((share.bucket.clone(), share.key.clone()));
-            let Some(bucket) = self.find(&share.bucket).await?.filter(|_| is_new) else { continue };
+            let Some(bucket) = self.find_for_files(&share.bucket).await?.filter(|_| is_new) else { continue };
             let (access, group) = (ShareAccess::of(&share), share.is_group.then_some(share.recipient));
             match share.owner {
                 Some(_) if handed_over => {
                     let name = Some(home::title(&share.bucket).to_owned());
-                    places.teams.push(FileSpace { name, handed_over, ..self.space(&bucket, access).await? });
+                    places.teams.push(FileSpace {
+                        name,
+                        handed_over,
+                        ..self.file_space(&bucket, access).await?
+                    });
                 }
-                None if share.key.is_empty() => places.teams.push(self.space(&bucket, access).await?),
+                None if share.key.is_empty() => places.teams.push(self.file_space(&bucket, access).await?),
                 owner => {
                     let (owner_name, owner, of_team) = match owner {
                         Some((name, _)) => {
-                            (iam.profile(self.caller.account, &name).await?.display_name, name, false)
+                            (self.iam.profile(account, &name).await?.display_name, name, false)
                         }
                         None => (None, bucket.files.team.unwrap_or_default(), true),
                     };
@@ -160,6 +159,63 @@ impl FileLayer<'_> {
                 }
             }
         }
+        Ok(())
+    }
+
+    /// Returns `None` for the failure of one place among several databases. It must not close the other places.
+    pub(super) fn if_available<T>(&self, result: Result<T, Error>) -> Result<Option<T>, Error> {
+        match result {
+            Err(error)
+                if error.code == ErrorCode::ServiceUnavailable
+                    && self.store.engines().several_databases().is_some() =>
+            {
+                Ok(None)
+            }
+            result => result.map(Some),
+        }
+    }
+
+    pub(super) async fn file_space(
+        &self,
+        bucket: &OpenBucket,
+        access: ShareAccess,
+    ) -> Result<FileSpace, Error> {
+        let usage = self.if_available(self.store.buckets().usage(bucket.id()).await.map_err(Error::from))?;
+        let (unavailable, usage) = (usage.is_none(), usage.unwrap_or_default());
+        let (bytes, quota) = (usage.bytes.max(0).unsigned_abs(), usage.quota.bytes);
+        Ok(FileSpace {
+            bucket: bucket.name.to_string(),
+            name: bucket.files.team.clone(),
+            access,
+            bytes,
+            quota,
+            unavailable,
+            handed_over: false,
+        })
+    }
+}
+
+impl FileLayer<'_> {
+    /// Returns the places of the caller.
+    pub async fn places(&self) -> Result<Places, Error> {
+        let (iam, mut places, mut known) = (self.service.iam(), Places::default(), BTreeSet::new());
+        if let Some(bucket) = self.service.home_folder(self.caller).await?
+            && let Some(home) = self.find(&bucket).await?
+        {
+            places.home = Some(self.service.file_space(&home, ShareAccess::Change).await?);
+            known.insert((bucket, String::new()));
+        }
+        let mut shares = iam.received_shares(self.caller).await?;
+        if let Principal::User { name, .. } = &self.caller.principal
+            && shares.iter().any(|(_, share)| share.owner.is_some())
+        {
+            // A blocked sender can still share with a group of the caller.
+            let profile = iam.profile(self.caller.account, name).await?;
+            shares.retain(|(_, share)| !profile.blocks(share));
+        }
+        self.service
+            .add_received(&mut places, &mut known, self.caller.account, &self.caller.user_id(), shares)
+            .await?;
         let policies = &self.context.permissions.identity_policies;
         let mut named: BTreeSet<&str> = policies.iter().flat_map(|policy| policy.named_buckets()).collect();
         named.retain(|name| !known.contains(&((*name).to_owned(), String::new())));
@@ -176,35 +232,6 @@ impl FileLayer<'_> {
             || self.service.may_administer(self.context, &list_buckets, &self.caller.canonical_id);
         places.manages_teams = self.manages_teams();
         Ok(places)
-    }
-
-    /// Returns `None` for the failure of one place among several databases. It must not close the other places.
-    pub(super) fn if_available<T>(&self, result: Result<T, Error>) -> Result<Option<T>, Error> {
-        match result {
-            Err(error)
-                if error.code == ErrorCode::ServiceUnavailable
-                    && self.store().engines().several_databases().is_some() =>
-            {
-                Ok(None)
-            }
-            result => result.map(Some),
-        }
-    }
-
-    pub(super) async fn space(&self, bucket: &OpenBucket, access: ShareAccess) -> Result<FileSpace, Error> {
-        let usage =
-            self.if_available(self.store().buckets().usage(bucket.id()).await.map_err(Error::from))?;
-        let (unavailable, usage) = (usage.is_none(), usage.unwrap_or_default());
-        let (bytes, quota) = (usage.bytes.max(0).unsigned_abs(), usage.quota.bytes);
-        Ok(FileSpace {
-            bucket: bucket.name.to_string(),
-            name: bucket.files.team.clone(),
-            access,
-            bytes,
-            quota,
-            unavailable,
-            handed_over: false,
-        })
     }
 
     /// Returns whether a bucket is the home of the caller, or was handed over to it.

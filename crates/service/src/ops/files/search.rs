@@ -168,7 +168,7 @@ impl FileLayer<'_> {
             for (bucket, key) in self.places().await?.roots() {
                 let Some(bucket) = self.find(&bucket).await? else { continue };
                 has_all_places &=
-                    self.if_available(self.search_place(&mut search, &bucket, &key).await)?.is_some();
+                    self.service.if_available(self.search_place(&mut search, &bucket, &key).await)?.is_some();
             }
         }
         search.cut();

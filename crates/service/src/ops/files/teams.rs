@@ -94,7 +94,7 @@ impl FileLayer<'_> {
             for row in rows {
                 if let Some(bucket) = self.find(&row.name).await?.filter(|bucket| bucket.files.team.is_some())
                 {
-                    teams.push(self.space(&bucket, ShareAccess::Change).await?);
+                    teams.push(self.service.file_space(&bucket, ShareAccess::Change).await?);
                 }
                 after = Some(row.name);
             }

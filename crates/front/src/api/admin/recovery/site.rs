@@ -28,6 +28,10 @@ impl RecoveryRequest<'_> {
                     Promotion::Waiting => (false, None),
                     Promotion::Done(missed) => (true, missed),
                 };
+                // The old primary may have been lost before it was upgraded.
+                if promoted && let Err(error) = self.request.state.backend.identities()?.upgrade().await {
+                    tracing::warn!(%error, "the data of an earlier release was not upgraded; the next start tries again");
+                }
                 return Ok(json(
                     StatusCode::OK,
                     &wire::PromotionDocument {

@@ -203,7 +203,7 @@ impl Drive<'_> {
                 }
                 _ => {
                     let entries = self.mount_entries(at, self.mounts(places, list).await?).await;
-                    match self.files.if_available(entries)? {
+                    match self.files.service.if_available(entries)? {
                         // If the list vanished with its last place, a sync client would delete it with all changes that it has not sent.
                         Some(entries) => {
                             (at.path.is_sync || !entries.is_empty()).then(|| etag_with("", &entries))
@@ -230,7 +230,7 @@ impl Drive<'_> {
                 }
                 Err(error) if at.path.is_sync => return Err(error),
                 unavailable => {
-                    self.files.if_available(unavailable)?;
+                    self.files.service.if_available(unavailable)?;
                     entries.push(DriveEntry {
                         etag: self.random(),
                         name,

@@ -11,7 +11,6 @@ use crate::ops::Error;
 use crate::ops::OperationRequest;
 use crate::ops::bucket::list;
 use crate::ops::files::FileAccess;
-use crate::ops::files::names;
 use crate::ops::files::places::Places;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
@@ -107,11 +106,7 @@ impl Drive<'_> {
                 self.listed_buckets().await?.into_iter().map(|name| (name.clone(), name, String::new())),
             );
         }
-        found.retain(|(name, ..)| names::is_valid(name));
-        found.sort();
-        found.dedup();
-        let wanted: Vec<_> =
-            found.iter().map(|(name, bucket, key)| place_names::wanted(name, bucket, key)).collect();
+        let wanted = place_names::wanted_by(&mut found);
         let mount = |((_, bucket, key), name): ((String, String, String), String)| Mount {
             name,
             is_folder: is_folder(&key),

@@ -8,17 +8,27 @@ use std::collections::BTreeSet;
 use std::collections::HashMap;
 use std::collections::HashSet;
 
+use futures_util::future::try_join_all;
+
 use super::Drive;
 use super::PlaceList;
+use crate::base::AccountId;
 use crate::base::Principal;
+use crate::meta::keys::SystemRow;
 use crate::ops::Error;
+use crate::ops::Service;
 use crate::ops::files::names::fold;
+use crate::ops::files::names::is_valid;
+use crate::ops::files::places::Places;
 use crate::s3::error_code::ErrorCode;
+use crate::store::RowKey;
 use crate::store::Transaction;
 use crate::store::file_ids::digest;
 use crate::store::identity_keys;
+use crate::store::records::Empty;
 use crate::store::records::PlaceName;
 use crate::store::records::PlaceNames;
+use crate::store::records::User;
 
 /// Names of former places that stay reserved in one list: twice the shares that a person can have at once.
 const FORMER_MAX: usize = 1000;
@@ -26,12 +36,23 @@ const FORMER_MAX: usize = 1000;
 /// Attempts to store names while other requests of the person store theirs.
 const ATTEMPTS_MAX: usize = 16;
 
+/// Users whose names an upgrade stores at once.
+const USERS_AT_ONCE: usize = 64;
+
 /// Hexadecimal digits that tell places with the same name apart.
 const PREFIX_DIGITS: usize = 6;
 
 /// Returns a place with the name that its owner has given it.
-pub(super) fn wanted(name: &str, bucket: &str, key: &str) -> PlaceName {
+fn wanted(name: &str, bucket: &str, key: &str) -> PlaceName {
     PlaceName { name: name.to_owned(), bucket: bucket.to_owned(), place: digest(&[bucket, key]) }
+}
+
+/// Sorts places (name, bucket and key), removes those that a drive cannot show, and returns the names that the others want.
+pub(super) fn wanted_by(places: &mut Vec<(String, String, String)>) -> Vec<PlaceName> {
+    places.retain(|(name, ..)| is_valid(name));
+    places.sort();
+    places.dedup();
+    places.iter().map(|(name, bucket, key)| wanted(name, bucket, key)).collect()
 }
 
 /// Returns whether `shown` was derived from the name that the owner has given a place.
@@ -44,16 +65,38 @@ fn prefix(place: &PlaceName) -> &str {
     &place.place[..PREFIX_DIGITS]
 }
 
+/// Returns the key of the names in one list of a user. Other lists have none, because the names of buckets are unique.
+fn row_of(account: AccountId, user_id: &str, list: PlaceList) -> Option<RowKey> {
+    match list {
+        PlaceList::Shared => Some(identity_keys::share_names(account, user_id)),
+        PlaceList::Teams => Some(identity_keys::team_names(account, user_id)),
+        PlaceList::Top | PlaceList::Buckets => None,
+    }
+}
+
 impl Drive<'_> {
     /// Returns the name of each place in a list, and stores the names of new ones.
     pub(super) async fn names_of(&self, list: PlaceList, places: &[PlaceName]) -> Result<Vec<String>, Error> {
-        let (caller, identities) = (self.files.caller, self.files.store().identities());
-        let row = match (&caller.principal, list) {
-            (Principal::User { id, .. }, PlaceList::Shared) => identity_keys::share_names(caller.account, id),
-            (Principal::User { id, .. }, PlaceList::Teams) => identity_keys::team_names(caller.account, id),
-            // The names of buckets are unique.
-            _ => return Ok(places.iter().map(|place| place.name.clone()).collect()),
+        let caller = self.files.caller;
+        let row = match &caller.principal {
+            Principal::User { id, .. } => row_of(caller.account, id, list),
+            _ => None,
         };
+        let Some(row) = row else { return Ok(places.iter().map(|place| place.name.clone()).collect()) };
+        // A standby or a full disk refuses the commit, and must still let the person read. The next request tries again.
+        let (names, _stored) = self.files.service.name_places(row, places).await?;
+        Ok(names)
+    }
+}
+
+impl Service {
+    /// Returns the name of each place in the list with this key, and the result of the commit that stores the new ones.
+    async fn name_places(
+        &self,
+        row: RowKey,
+        places: &[PlaceName],
+    ) -> Result<(Vec<String>, Result<(), Error>), Error> {
+        let identities = self.store.identities();
         for _ in 0..ATTEMPTS_MAX {
             let stored = identities.get::<PlaceNames>(&row).await?;
             let revision = stored.as_ref().map(|stored| stored.revision);
@@ -61,17 +104,55 @@ impl Drive<'_> {
             let mut table = before.clone();
             let names = assign(&mut table.0, places);
             if table == before {
-                return Ok(names);
+                return Ok((names, Ok(())));
             }
             let mut transaction = Transaction::new();
             transaction.expect_unchanged(row.clone(), revision);
             transaction.put(row.clone(), &table);
-            // A standby or a full disk refuses the commit, and must still let the person read. The next request tries again.
-            if identities.commit(transaction).await.unwrap_or(true) {
-                return Ok(names);
+            match identities.commit(transaction).await {
+                Ok(false) => {}
+                committed => return Ok((names, committed.map(drop).map_err(Error::from))),
             }
         }
         Err(Error::new(ErrorCode::SlowDown))
+    }
+
+    /// Stores the names that releases before format 14 showed in the drives of all users. They stored none, and a share may end before
+    /// its recipient opens the drive again.
+    pub(in crate::ops) async fn record_place_names(&self) -> Result<(), Error> {
+        let identities = self.store.identities();
+        if identities.scan::<Empty>(SystemRow::Share.row(), None, 1).await?.is_empty() {
+            return Ok(());
+        }
+        for account in self.iam.all_accounts().await? {
+            let mut after = None;
+            loop {
+                let users =
+                    identities.scan::<User>(identity_keys::users(account), after, USERS_AT_ONCE).await?;
+                let Some((last, _)) = users.last() else { break };
+                after = Some(last.clone());
+                try_join_all(users.iter().map(|(_, user)| self.record_names_of(account, &user.record)))
+                    .await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn record_names_of(&self, account: AccountId, user: &User) -> Result<(), Error> {
+        let (mut places, mut known) = (Places::default(), BTreeSet::new());
+        // The listed places get their names first, so that no hidden one contests them.
+        for shares in
+            self.iam.shares_at_upgrade(account, user).await?.into_iter().filter(|shares| !shares.is_empty())
+        {
+            self.add_received(&mut places, &mut known, account, &user.id, shares).await?;
+            for list in [PlaceList::Shared, PlaceList::Teams] {
+                let wanted = wanted_by(&mut places.of_list(list));
+                if let Some(row) = row_of(account, &user.id, list).filter(|_| !wanted.is_empty()) {
+                    self.name_places(row, &wanted).await?.1?;
+                }
+            }
+        }
+        Ok(())
     }
 }
 

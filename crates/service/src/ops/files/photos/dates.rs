@@ -78,7 +78,9 @@ impl FileLayer<'_> {
             if rows >= ROWS_MAX || !is_due(u64::MAX) {
                 continue;
             }
-            let Some(library) = self.if_available(self.dated_library(&bucket, &top).await)? else { continue };
+            let Some(library) = self.service.if_available(self.dated_library(&bucket, &top).await)? else {
+                continue;
+            };
             let mut due =
                 Vec::from_iter(library.files.iter().filter(|file| file.is_pending() && is_due(file.content)));
             due.sort_unstable_by_key(|file| file.content);

@@ -129,7 +129,7 @@ impl FileLayer<'_> {
         for (bucket, top) in places {
             if rows < ROWS_MAX
                 && let Some(source) =
-                    self.if_available(Box::pin(self.timeline_source(query, &bucket, &top)).await)?
+                    self.service.if_available(Box::pin(self.timeline_source(query, &bucket, &top)).await)?
             {
                 self.add_to_timeline(&mut page, query, &bucket, &source).await?;
                 page.pending |= source.is_outdated;
