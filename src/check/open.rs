@@ -10,6 +10,8 @@ use crate::server::observe::absolute_path;
 use crate::server::ownership::check_user;
 use crate::server::ownership::would_spoil_lock;
 use crate::server::plan::PlanError;
+use crate::server::valid_roster;
+use crate::server::valid_roster::RosterCopy;
 use holdall_core::base::DeploymentId;
 use holdall_core::sys::disk::Disk;
 use holdall_core::sys::disk::FileLock;
@@ -26,6 +28,8 @@ pub(super) struct LockedDeployment {
     pub(super) deployment: DeploymentId,
     /// Paths without a volume.
     pub(super) absent: Vec<PathBuf>,
+    /// Given paths with a volume that was removed.
+    pub(super) removed: Vec<PathBuf>,
     /// Paths of the metadata replicas.
     pub(super) replicas: Vec<PathBuf>,
     /// Indexes of the volumes that should have a metadata replica.
@@ -72,7 +76,8 @@ struct VolumeSearch {
     disk: Arc<dyn Disk>,
     volumes: Vec<Arc<Volume>>,
     locks: Vec<FileLock>,
-    roster: Option<Roster>,
+    /// The roster of each volume.
+    rosters: Vec<Option<Roster>>,
     /// Given paths without a volume.
     missing: Vec<PathBuf>,
 }
@@ -82,7 +87,7 @@ struct VolumeSearch {
 pub(super) fn open(given: &[PathBuf]) -> Result<LockedDeployment, Error> {
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let (volumes, locks, missing) = (Vec::new(), Vec::new(), Vec::new());
-    let mut search = VolumeSearch { disk, volumes, locks, roster: None, missing };
+    let mut search = VolumeSearch { disk, volumes, locks, rosters: Vec::new(), missing };
     let given: Vec<PathBuf> = given.iter().map(|path| absolute_path(path)).collect();
     let mut paths = given.clone();
     let mut number = 0;
@@ -127,16 +132,19 @@ impl VolumeSearch {
         let own_roster = Roster::read(self.disk.as_ref(), path).unwrap_or_default();
         let member_paths =
             own_roster.iter().flat_map(Roster::belonging).map(|member| member.path.clone()).collect();
-        let newest = self.roster.as_ref().map_or(0, |roster| roster.revision);
-        self.roster = own_roster.filter(|own_roster| own_roster.revision >= newest).or(self.roster.take());
+        self.rosters.push(own_roster);
         self.locks.extend(lock(path)?);
         self.volumes.push(Arc::new(volume));
         Ok(member_paths)
     }
 
     fn finish(self, given: &[PathBuf]) -> Result<LockedDeployment, Error> {
-        let Self { disk, mut volumes, locks, roster, missing } = self;
+        let Self { disk, mut volumes, locks, rosters, missing } = self;
         check_unique(&volumes)?;
+        let copies = volumes.iter().zip(&rosters).filter_map(|(volume, roster)| {
+            Some(RosterCopy { path: volume.root(), volume: Some(volume.id()), roster: roster.as_ref()? })
+        });
+        let roster = valid_roster::choose(&Vec::from_iter(copies))?.cloned();
         let Some(deployment) = volumes.first().map(|volume| volume.deployment()) else {
             let given: Vec<String> = given.iter().map(|path| path.display().to_string()).collect();
             let given = given.join(", ");
@@ -147,7 +155,9 @@ impl VolumeSearch {
         // A server does not read removed volumes, so they are not checked.
         let members = || roster.iter().flat_map(|roster| &roster.members);
         let was_removed = |id| members().any(|member| member.volume == id && !member.belongs());
-        volumes.retain(|volume| !was_removed(volume.id()));
+        let removed = volumes.extract_if(.., |volume| was_removed(volume.id()));
+        let removed =
+            removed.map(|volume| volume.root().to_owned()).filter(|path| given.contains(path)).collect();
         let is_there = |id| volumes.iter().any(|volume| volume.id() == id);
         let mut absent: Vec<PathBuf> = members()
             .filter(|member| member.belongs() && !is_there(member.volume))
@@ -160,7 +170,7 @@ impl VolumeSearch {
             replicas.extend(replica_of(disk.as_ref(), volume.root())?);
         }
         let voters = voters(&volumes, &replicas, roster.as_ref());
-        Ok(LockedDeployment { volumes, deployment, absent, replicas, voters, roster, _locks: locks })
+        Ok(LockedDeployment { volumes, deployment, absent, removed, replicas, voters, roster, _locks: locks })
     }
 }
 

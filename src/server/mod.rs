@@ -54,6 +54,7 @@ mod task_senders;
 pub mod telemetry;
 mod trace_variables;
 mod traces;
+pub(crate) mod valid_roster;
 mod volumes;
 pub(crate) mod waiting;
 

@@ -111,20 +111,21 @@ pub(super) fn remember_added(
     roster: &Roster,
     store: &Arc<Store>,
 ) -> io::Result<()> {
-    let (deployment, mut known) = (roster.deployment, Vec::from_iter(roster.belonging().map(|it| it.volume)));
+    let (deployment, mut known) =
+        (roster.deployment, Vec::from_iter(roster.belonging().map(|it| (it.volume, it.path.clone()))));
     let (mut changes, store) = (store.volumes().changes(), Arc::downgrade(store));
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;
     let follow = move || {
         while runtime.block_on(changes.changed()).is_ok() {
             let mut added = store.upgrade().map(|store| store.volumes().list()).unwrap_or_default();
-            added.retain(|volume| !known.contains(&volume.id));
+            added.retain(|volume| !known.contains(&(volume.id, volume.path.clone())));
             for volume in added {
                 remember(
                     disk.as_ref(),
                     &directories,
                     &[RememberedVolume::new(&volume.path, deployment, volume.id)],
                 );
-                known.push(volume.id);
+                known.push((volume.id, volume.path));
             }
         }
     };

@@ -151,7 +151,10 @@ pub fn run(
     options: RebuildOptions,
     progress: &dyn ProgressReporter,
 ) -> Result<Rebuilt, Error> {
-    let opened = open::open_for_change(&config.storage.volumes)?;
+    let mut opened = open::open_for_change(&config.storage.volumes)?;
+    // A removed volume without a path cannot return. The new metadata does not know its files, so the sweep would delete them.
+    let members = opened.roster.iter_mut().flat_map(|roster| &mut roster.members);
+    members.filter(|member| !member.belongs()).for_each(|member| member.path.clear());
     let plan = Plan::of(&opened);
     let database = Database::create(&plan, config)?;
     let mut rebuilt = Rebuilt::default();

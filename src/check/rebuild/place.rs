@@ -28,7 +28,7 @@ const REBUILDING: &str = "meta.rebuilding";
 pub struct Plan {
     /// Volumes whose part files are read.
     pub volumes: Vec<PathBuf>,
-    /// Given paths without a volume. Data that exists only there will be missing.
+    /// Given paths without a volume, or with a removed one. Data that exists only there will be missing.
     pub absent: Vec<PathBuf>,
     /// Old metadata that is moved aside, with its new path.
     pub moved: Vec<(PathBuf, PathBuf)>,
@@ -44,7 +44,7 @@ impl Plan {
         let place = |volume: &Arc<Volume>| (volume.id().to_string(), volume.root().join(METADATA));
         Self {
             volumes: opened.volumes.iter().map(|volume| volume.root().to_owned()).collect(),
-            absent: opened.absent.clone(),
+            absent: [&opened.absent[..], &opened.removed].concat(),
             moved: opened.replicas.iter().map(|replica| (replica.clone(), lost_path(replica))).collect(),
             into: opened.voters.iter().filter_map(root).map(place).collect(),
             usable: Vec::new(),

@@ -100,7 +100,10 @@ pub(in crate::cli) fn plan(plan: &Plan) -> Lines {
         text.push(format_args!("  {}", volume.display()));
     }
     for path in &plan.absent {
-        text.push(format_args!("  {}: MISSING. Data that exists only there will be lost", path.display()));
+        text.push(format_args!(
+            "  {}: MISSING or removed. Data that exists only there will be lost",
+            path.display()
+        ));
     }
     text.gap();
     for (from, to) in &plan.moved {

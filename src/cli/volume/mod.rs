@@ -43,7 +43,7 @@ enum Command {
     /// List all volumes
     #[command(after_help = "Examples:\n  holdall volume list\n  holdall volume list --json")]
     List,
-    /// Add an empty or new directory as a volume
+    /// Add an empty or new directory as a volume, or a removed volume with its files
     #[command(after_help = "\
 The server uses it for new parts at once, and moves about 1/N of the existing parts to it.
 Relative paths start at the current directory of this command, so it must run on the server's

@@ -51,7 +51,8 @@ impl fmt::Display for RepairObstacle {
             ),
             Self::Unreadable(blobs) => write!(
                 f,
-                "{} cannot be read. Bring absent volumes back before you replace more of them; `holdall status` lists the objects",
+                "{} cannot be read. Bring absent volumes back before you replace more of them, and replaced ones with `holdall volume \
+                 add`; `holdall status` lists the objects",
                 count(*blobs, "blob", "blobs")
             ),
             Self::Unavailable(paths) => write!(

@@ -110,7 +110,7 @@ impl<'a> Volumes<'a> {
         }
     }
 
-    /// Adds a volume in a new or empty directory. From then on it takes its share of the copies.
+    /// Adds a volume in a new or empty directory, or a removed one with its files. From then on it takes its share of the copies.
     ///
     /// # Errors
     /// The directory cannot become a volume, or too few volumes accepted the change.
@@ -151,7 +151,7 @@ impl<'a> Volumes<'a> {
         self.service()?.run(move |membership| membership.undrain(volume))?.answer().await?
     }
 
-    /// Removes a volume for good. Without `force` it must be drained and empty. `force` is for volumes that
+    /// Removes a volume. Without `force` it must be drained and empty. `force` is for volumes that
     /// are absent or have failed, and for drained ones. Data that has no copy on another volume is lost then.
     ///
     /// # Errors
@@ -164,8 +164,8 @@ impl<'a> Volumes<'a> {
         self.service()?.run(move |membership| membership.remove(volume, force))?.answer().await?
     }
 
-    /// Replaces a volume by a new one. If the old volume can be read, it is drained. Otherwise it is removed
-    /// for good, and the new one can use its path. That takes as long as a listing of all other volumes.
+    /// Replaces a volume by a new one. If the old volume can be read, it is drained. Otherwise it is removed,
+    /// and the new one can use its path. That takes as long as a listing of all other volumes.
     ///
     /// # Errors
     /// The volume does not belong to the deployment, the directory cannot become a volume, or too few volumes
@@ -251,8 +251,8 @@ impl<'a> Volumes<'a> {
         self.store.local_volumes.members().pool_statuses()
     }
 
-    /// Checks that every blob can be read without an unreachable volume, which `path` is to replace. A removed volume cannot
-    /// return, and the server cannot tell a dead disk from one with a loose cable.
+    /// Checks that every blob can be read without an unreachable volume, which `path` is to replace, as far as listings and
+    /// known damage show. The server cannot tell a dead disk from one with a loose cable, and the operator may erase it next.
     async fn check_dispensable(self, volume: VolumeId, path: &Path) -> Result<(), MembershipError> {
         let Some(blob) = self.store.maintenance().find_unreadable_blob().await? else { return Ok(()) };
         let owner = self.store.maintenance().owners_of(&[blob]).await?.into_iter().next();

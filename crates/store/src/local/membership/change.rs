@@ -1,6 +1,7 @@
 //! Changes of membership. Each is in the rosters of a majority of the volumes before it takes effect.
 
 use std::path::Path;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,11 +22,20 @@ use crate::volume::VolumeIdentity;
 /// Longest time that a change waits for the volumes to write a file.
 pub(super) const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// Returns the path as a roster records it.
+fn normalized(path: &Path) -> PathBuf {
+    std::path::absolute(path).unwrap_or_else(|_| path.to_owned()).components().collect()
+}
+
 impl Membership {
-    /// Adds a volume in a new or empty directory.
+    /// Adds a volume in a new or empty directory, or one that was removed.
     pub(crate) fn add(&self, path: &Path, label: VolumeLabel) -> Result<VolumeId, MembershipError> {
         let mut last_revision = self.last_revision.lock();
         let members = self.parts.members();
+        if let Some(removed) = self.removed_volume_at(members.roster(), path) {
+            self.readmit(&mut last_revision, &members, removed, &normalized(path), label)?;
+            return Ok(removed.volume);
+        }
         let (volume, capacity) = self.prepare_volume(&members, path, None)?;
         let id = volume.id();
         let mut roster = Roster::clone(members.roster());
@@ -60,7 +70,7 @@ impl Membership {
         Ok(())
     }
 
-    /// Removes a volume for good. Without `force`, the caller has checked that the volume is empty, and there are three steps. If
+    /// Removes a volume. Without `force`, the caller has checked that the volume is empty, and there are three steps. If
     /// the process stops before the last one, the volume is still draining, and the same call continues.
     ///
     /// 1. The volume loses its vote on metadata, so no start needs its replica.
@@ -155,8 +165,7 @@ impl Membership {
         path: &Path,
         replaced: Option<VolumeId>,
     ) -> Result<(Arc<Volume>, u64), MembershipError> {
-        let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-        let path: std::path::PathBuf = path.components().collect();
+        let path = normalized(path);
         let refused = |reason: String| MembershipError::Path { path: path.clone(), reason };
         self.check_path(members, &path, replaced)?;
         let is_formatted = self.check_contents(members, &path)?;
@@ -168,10 +177,8 @@ impl Membership {
             // An earlier change formatted the volume, but no majority accepted the change.
             true => Volume::open(Arc::clone(disk), &path),
             false => {
-                let mut random = [0; 16];
-                self.entropy.fill(&mut random);
                 let identity = VolumeIdentity {
-                    volume_id: VolumeId::from_bytes(random),
+                    volume_id: self.random_id(),
                     deployment_id: members.roster().deployment,
                     created: self.clock.now(),
                 };
@@ -190,7 +197,7 @@ impl Membership {
     }
 
     /// Commits a roster with an additional volume.
-    fn commit_with_volume(
+    pub(super) fn commit_with_volume(
         &self,
         last_revision: &mut u64,
         members: &VolumeMap,

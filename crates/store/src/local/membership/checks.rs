@@ -57,15 +57,25 @@ impl Membership {
         };
         match Volume::open(Arc::clone(&self.disk), path) {
             Ok(volume) => {
-                let is_known = members.roster().member(volume.id()).is_some();
                 let has_parts = volume.list(None, 1).map_or(true, |parts| !parts.is_empty());
-                match volume.deployment() == members.roster().deployment && !is_known && !has_parts {
-                    true => Ok(true),
-                    false => Err(refused(format!(
-                        "it is the volume {} already; empty the directory to use the disk anew",
-                        volume.id()
-                    ))),
-                }
+                let id = volume.id();
+                Err(refused(match members.roster().member(id) {
+                    Some(member) if member.belongs() => {
+                        format!(
+                            "it is the volume {id} already, which belongs at {}; mount it there",
+                            member.path.display()
+                        )
+                    }
+                    Some(_) => format!(
+                        "it is the removed volume {id}; `holdall volume add` brings it back with its files"
+                    ),
+                    None if volume.deployment() == members.roster().deployment && !has_parts => {
+                        return Ok(true);
+                    }
+                    None => format!(
+                        "it is the volume {id} already; empty the directory if its data is no longer needed"
+                    ),
+                }))
             }
             Err(error) if !matches!(error.kind(), VolumeErrorKind::Missing) => {
                 Err(refused(error.to_string()))

@@ -2,9 +2,10 @@
 //!
 //! ```text
 //!              add                     drain                     remove
-//!   new disk ───────▶ Active ◀───────────────────▶ Draining ───────────────▶ Removed (final, stays in the roster)
-//!                       │           undrain                                     ▲
-//!                       └──── replace: another volume takes its points ─────────┘
+//!   new disk ───────▶ Active ◀───────────────────▶ Draining ───────────────▶ Removed (stays in the roster)
+//!                      ▲│           undrain                                     ▲│
+//!                      │└──── replace: another volume takes its points ─────────┘│
+//!                      └───────────────────────── add ───────────────────────────┘
 //! ```
 //!
 //! Invariants:
@@ -23,6 +24,7 @@ mod checks;
 mod error;
 mod labels;
 mod metadata;
+mod readmit;
 mod room;
 pub(crate) mod secrets;
 mod status;

@@ -8,6 +8,7 @@ use zeroize::Zeroizing;
 use super::METADATA;
 use super::Membership;
 use super::change::WRITE_TIMEOUT;
+use crate::base::Timestamp;
 use crate::local::VolumeSlot;
 use crate::resources::Error;
 use crate::sys::disk::Disk;
@@ -68,6 +69,21 @@ fn secrets_on(slot: &VolumeSlot) -> Result<Vec<(&'static str, Zeroizing<String>)
         };
         SECRET_FILES.into_iter().filter_map(read).collect()
     })
+}
+
+/// Renames the metadata replica of a volume to `meta.lost-<time>`, and moves its secrets there, where no server reads them.
+pub(super) fn set_aside(volume: &Volume, now: Timestamp) -> io::Result<()> {
+    let (disk, root) = (volume.disk(), volume.root());
+    let (names, lost) = (disk.list(root)?, root.join(format!("{METADATA}.lost-{}", now.as_millis())));
+    if names.iter().any(|name| name == METADATA) {
+        disk.rename(&root.join(METADATA), &lost)?;
+    }
+    for name in names.iter().filter(|name| SECRET_FILES.contains(&name.as_str())) {
+        disk.create_dirs(&lost)?;
+        disk.rename(&root.join(name), &lost.join(name))?;
+        disk.sync_dir(&lost)?;
+    }
+    disk.sync_dir(root)
 }
 
 fn delete_from(disk: &dyn Disk, volume: &Volume) -> io::Result<()> {

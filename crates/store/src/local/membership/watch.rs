@@ -38,6 +38,10 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// again.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// Reason why a volume with a higher revision is not used.
+pub(super) const NEWER_ROSTER: &str =
+    "its roster is newer than that of this server: it was used without the others";
+
 /// Results of earlier checks.
 pub(super) struct VolumePresence {
     volumes: HashMap<VolumeId, PresenceRecord>,
@@ -125,7 +129,10 @@ impl Membership {
             let started = slot.pool.start(move || {
                 let result = match present {
                     Some(volume) => check_present(&volume),
-                    None => check_absent(disk, &path, (id, deployment)),
+                    None => reopen(disk, &path, id, deployment)
+                        .map_or_else(VolumeCheck::Absent, |(volume, roster)| {
+                            VolumeCheck::Returned(Box::new(volume), roster)
+                        }),
                 };
                 presence.lock().get_mut(id).is_checking = false;
                 let _ = sender.send((id, result));
@@ -177,9 +184,7 @@ impl Membership {
     ) -> bool {
         let revision = roster.map_or(0, |roster| roster.revision);
         if revision > members.roster().revision {
-            let reason =
-                "its roster is newer than that of this server: it was used without the others".to_owned();
-            return self.mark_absent(slot, reason);
+            return self.mark_absent(slot, NEWER_ROSTER.to_owned());
         }
         if let Ok(space) = volume.space() {
             slot.free_space().update(space);
@@ -266,25 +271,30 @@ fn check_present(volume: &Volume) -> VolumeCheck {
     }
 }
 
-/// Checks whether an absent volume is at its path again. Nothing is written there unless it is.
-fn check_absent(disk: Arc<dyn Disk>, path: &Path, (id, deployment): (VolumeId, DeploymentId)) -> VolumeCheck {
+/// Opens and locks a volume that is at a path again, and returns it with its roster. Otherwise returns the reason, and writes nothing.
+pub(super) fn reopen(
+    disk: Arc<dyn Disk>,
+    path: &Path,
+    id: VolumeId,
+    deployment: DeploymentId,
+) -> Result<(Volume, Option<Roster>), String> {
     let mut volume = match Volume::open(Arc::clone(&disk), path) {
         Ok(volume) if volume.deployment() != deployment => {
-            return VolumeCheck::Absent("a volume of another deployment is in its place".to_owned());
+            return Err("a volume of another deployment is in its place".to_owned());
         }
         Ok(volume) if volume.id() != id => {
-            return VolumeCheck::Absent(format!("another volume is in its place: {}", volume.id()));
+            return Err(format!("another volume is in its place: {}", volume.id()));
         }
         Ok(volume) => volume,
         Err(error) if matches!(error.kind(), VolumeErrorKind::Missing) => {
-            return VolumeCheck::Absent("there is no volume at its path: is its disk mounted?".to_owned());
+            return Err("there is no volume at its path: is its disk mounted?".to_owned());
         }
-        Err(error) => return VolumeCheck::Absent(error.to_string()),
+        Err(error) => return Err(error.to_string()),
     };
     match Volume::lock(disk.as_ref(), path) {
         Ok(Some(lock)) => volume.hold(lock),
-        Ok(None) => return VolumeCheck::Absent("another process has it locked".to_owned()),
-        Err(error) => return VolumeCheck::Absent(error.to_string()),
+        Ok(None) => return Err("another process has it locked".to_owned()),
+        Err(error) => return Err(error.to_string()),
     }
     // The volume may have been absent since the upgrade, and is about to get data of the new format.
     if let Err(error) = VolumeIdentity::raise_format(disk.as_ref(), path) {
@@ -293,5 +303,5 @@ fn check_absent(disk: Arc<dyn Disk>, path: &Path, (id, deployment): (VolumeId, D
     volume.measure_flushes();
     // If the roster cannot be read, it will be written again.
     let roster = Roster::read(disk.as_ref(), path).unwrap_or_default();
-    VolumeCheck::Returned(Box::new(volume), roster)
+    Ok((volume, roster))
 }

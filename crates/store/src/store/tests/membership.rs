@@ -3,6 +3,8 @@
 use std::path::Path;
 
 use super::*;
+use crate::local::membership::METADATA;
+use crate::local::membership::secrets::CREDENTIALS_FILE;
 use crate::volume::Roster;
 
 #[expect(clippy::disallowed_methods, reason = "an operator moves disks about")]
@@ -359,6 +361,41 @@ async fn a_volume_that_missed_the_upgrade_gets_the_format_when_it_returns() {
 }
 
 #[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "damage from outside")]
+async fn a_replaced_volume_returns_with_the_last_sound_files() {
+    for parity in [0, 1] {
+        let fixture =
+            if parity == 0 { Fixture::new(3, 3) } else { Fixture::new(3, 2).with_one_parity_shard() };
+        let (bucket, volumes, content) =
+            (fixture.bucket("bucket").await, fixture.store.volumes(), body(1, 2 << 20));
+        fixture.put(&bucket, "key", &content).await;
+        // One copy, or as many shards as a read needs, stay sound. No read has found the damage.
+        for (_, _, path) in fixture.part_files().iter().filter(|(volume, ..)| *volume < 2 - parity) {
+            let mut bytes = std::fs::read(path).unwrap();
+            bytes[100] ^= 1;
+            std::fs::write(path, bytes).unwrap();
+        }
+        let (id, unplugged) = (VolumeId::from_bytes([2; 16]), fixture.directory.path().join("unplugged"));
+        rename(&fixture.root(2), &unplugged);
+        volumes.replace(id, &fixture.root(2)).await.unwrap();
+        let object = fixture.object(&bucket, "key").await.unwrap();
+        assert!(fixture.read(&object, 0..2 << 20).await.is_err());
+        fixture.put_many(&bucket, "later", 2).await;
+
+        let refused = volumes.replace(VolumeId::from_bytes([0; 16]), &unplugged).await.unwrap_err();
+        assert!(refused.to_string().contains("volume add"), "{refused}");
+        std::fs::write(unplugged.join(CREDENTIALS_FILE), "outdated").unwrap();
+        assert_eq!(volumes.add(&unplugged).await.unwrap(), id);
+        assert!(!unplugged.join(CREDENTIALS_FILE).exists() && !unplugged.join(METADATA).exists());
+        assert!(fixture.get(&bucket, "key").await.unwrap() == content, "parity {parity}");
+        let roster = fixture.roster_in(&fixture.root(0));
+        let member = roster.member(id).unwrap();
+        assert_eq!((member.state, member.metadata, &member.path), (VolumeState::Active, false, &unplugged));
+        assert!(volumes.add(&unplugged).await.is_err(), "it is a member already");
+    }
+}
+
+#[tokio::test]
 async fn a_volume_that_has_just_vanished_is_replaced_or_removed_at_once() {
     let fixture = Fixture::new(4, 2);
     let id = |number| VolumeId::from_bytes([number; 16]);
@@ -396,8 +433,17 @@ async fn an_absent_volume_can_be_removed_by_force() {
     rename(&away, &fixture.root(2));
     fixture.look().await;
     assert_eq!(fixture.store.volumes().ids().len(), 2, "it came back on its own");
-    let refused = fixture.store.volumes().add(&fixture.root(2)).await.unwrap_err();
-    assert!(refused.to_string().contains("already"), "{refused}");
+    let newer = Roster { revision: 100, ..fixture.roster_in(&fixture.root(0)) };
+    assert_eq!(fixture.store.volumes().add(&fixture.root(2)).await.unwrap(), id);
+
+    // A disk that was used without the others does not return.
+    rename(&fixture.root(2), &away);
+    let refused = fixture.store.volumes().add(&away).await.unwrap_err();
+    assert!(refused.to_string().contains("mount it there"), "{refused}");
+    fixture.store.volumes().remove(id, true).await.unwrap();
+    Volume::open(Arc::new(RealDisk), &away).unwrap().advance_roster(&newer).unwrap();
+    let refused = fixture.store.volumes().add(&away).await.unwrap_err();
+    assert!(refused.to_string().contains("without the others"), "{refused}");
 }
 
 /// Half of the volumes are no majority: the change is refused, and is also absent after a restart.

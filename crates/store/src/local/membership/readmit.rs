@@ -1,0 +1,75 @@
+//! The return of a removed volume. Its disk may have the last sound copy of a blob, because damage to the other copies can go
+//! unnoticed until the repair reads them.
+//!
+//! The volume returns like one that was absent for long: without a vote on metadata, and with outdated part files that the jobs delete.
+//! Its metadata and its secrets are set aside, because the root credentials and the keys may have been replaced without it.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use super::Membership;
+use super::MembershipError;
+use super::VolumeState;
+use super::secrets::set_aside;
+use super::watch::NEWER_ROSTER;
+use super::watch::reopen;
+use crate::base::VolumeId;
+use crate::base::VolumeLabel;
+use crate::local::VolumeMap;
+use crate::volume::Roster;
+use crate::volume::RosterMember;
+use crate::volume::VolumeIdentity;
+
+/// Reason why a volume cannot return after a rebuild of the metadata, which erases its path in the roster.
+const REBUILT: &str = "the metadata was rebuilt without this removed volume, so its files would be deleted as orphans. Empty the \
+                       directory if they are no longer needed";
+
+impl Membership {
+    /// Returns the removed volume of this deployment that is in a directory.
+    pub(super) fn removed_volume_at<'a>(&self, roster: &'a Roster, path: &Path) -> Option<&'a RosterMember> {
+        let identity = VolumeIdentity::read(self.disk.as_ref(), path).ok()?;
+        roster.member(identity.volume_id).filter(|member| !member.belongs())
+    }
+
+    /// Makes a removed volume active again, with its files. It keeps its label unless it is given one.
+    pub(super) fn readmit(
+        &self,
+        last_revision: &mut u64,
+        members: &VolumeMap,
+        removed: &RosterMember,
+        path: &Path,
+        label: VolumeLabel,
+    ) -> Result<(), MembershipError> {
+        let refused = |reason: String| MembershipError::Path { path: path.to_owned(), reason };
+        let (id, mut roster) = (removed.volume, Roster::clone(members.roster()));
+        self.check_path(members, path, None)?;
+        if removed.path.as_os_str().is_empty() {
+            return Err(refused(REBUILT.to_owned()));
+        }
+        let (volume, own_roster) =
+            reopen(Arc::clone(&self.disk), path, id, roster.deployment).map_err(refused)?;
+        if own_roster.is_some_and(|own| own.revision > *last_revision) {
+            return Err(refused(NEWER_ROSTER.to_owned()));
+        }
+        let now = self.clock.now();
+        set_aside(&volume, now)
+            .map_err(|error| refused(format!("its old metadata cannot be set aside: {error}")))?;
+        let is_place_taken = roster.belonging().any(|member| member.place == removed.place);
+        let place = if is_place_taken { self.random_id() } else { removed.place };
+        if let Some(member) = roster.member_mut(id) {
+            (member.state, member.metadata, member.place) = (VolumeState::Active, false, place);
+            (member.path, member.added) = (path.to_owned(), now);
+            member.label = Some(label).filter(|label| *label != VolumeLabel::default()).or(member.label);
+        }
+        self.commit_with_volume(last_revision, members, roster, Arc::new(volume))?;
+        tracing::info!(volume = %id, path = %path.display(), "a removed volume was added again");
+        Ok(())
+    }
+
+    /// Returns a new id for a volume, or for its points on the ring.
+    pub(super) fn random_id(&self) -> VolumeId {
+        let mut random = [0; 16];
+        self.entropy.fill(&mut random);
+        VolumeId::from_bytes(random)
+    }
+}
