@@ -7,6 +7,8 @@ use super::Settings;
 use super::signing_key::Scope;
 use super::signing_key::TERMINAL;
 use crate::base::Timestamp;
+use crate::base::ascii_fields;
+use crate::base::split_at_ascii;
 use crate::s3::date;
 use crate::s3::error_code::ErrorCode;
 
@@ -144,8 +146,10 @@ impl<'a> Authorization<'a> {
             )
         };
         let (mut credential, mut signed_headers, mut signature) = (None, None, None);
-        for component in rest.split(',').map(str::trim_ascii).filter(|component| !component.is_empty()) {
-            let (name, value) = component.split_once('=').ok_or_else(missing)?;
+        for component in
+            ascii_fields(rest, b',').map(str::trim_ascii).filter(|component| !component.is_empty())
+        {
+            let (name, value) = split_at_ascii(component, b'=').ok_or_else(missing)?;
             let slot = match name.trim_ascii_end() {
                 "Credential" => &mut credential,
                 "SignedHeaders" => &mut signed_headers,

@@ -1,4 +1,4 @@
-//! Text as editors and shells save it.
+//! Text as editors and shells save it, and its fields.
 
 use std::borrow::Cow;
 
@@ -18,6 +18,26 @@ pub fn decode_text(bytes: &[u8]) -> Option<Cow<'_, str>> {
 /// Removes a byte order mark from the beginning of a text.
 pub fn without_byte_order_mark(text: &str) -> &str {
     text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text)
+}
+
+/// Like `str::split_once`, for an ASCII separator. It needs a fraction of the instructions.
+#[doc(hidden)]
+#[inline]
+pub fn split_at_ascii(text: &str, separator: u8) -> Option<(&str, &str)> {
+    let at = memchr::memchr(separator, text.as_bytes())?;
+    Some((text.get(..at)?, text.get(at + 1..)?))
+}
+
+/// Like `str::split`, for an ASCII separator. It needs a fraction of the instructions.
+#[doc(hidden)]
+pub fn ascii_fields(text: &str, separator: u8) -> impl Iterator<Item = &str> {
+    let mut rest = Some(text);
+    std::iter::from_fn(move || {
+        let text = rest.take()?;
+        let Some((field, after)) = split_at_ascii(text, separator) else { return Some(text) };
+        rest = Some(after);
+        Some(field)
+    })
 }
 
 fn decode_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Option<String> {

@@ -30,3 +30,11 @@ fn other_encodings_are_refused() {
         assert_eq!(decode_text(bytes), None, "{bytes:x?}");
     }
 }
+
+#[test]
+fn ascii_separators_split_like_the_standard_library() {
+    for text in ["", ",", "a", "a,", ",a", "a,,ö,€", "größe"] {
+        assert_eq!(split_at_ascii(text, b','), text.split_once(','));
+        assert!(ascii_fields(text, b',').eq(text.split(',')), "{text}");
+    }
+}

@@ -5,6 +5,7 @@ use super::EvaluationContext;
 use super::document::PolicyError;
 use super::pattern::Pattern;
 use super::pattern::Syntax;
+use crate::base::split_at_ascii;
 
 /// The fields of an ARN.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,15 +21,11 @@ pub(super) struct Arn<'a> {
 impl<'a> Arn<'a> {
     /// Splits a text into the fields of an ARN. Returns `None` if it is not an ARN.
     pub fn parse(text: &'a str) -> Option<Self> {
-        let mut fields = text.strip_prefix("arn:")?.splitn(5, ':');
-        let mut next = || fields.next();
-        Some(Self {
-            partition: next()?,
-            service: next()?,
-            region: next()?,
-            account: next()?,
-            resource: next()?,
-        })
+        let (partition, rest) = split_at_ascii(text.strip_prefix("arn:")?, b':')?;
+        let (service, rest) = split_at_ascii(rest, b':')?;
+        let (region, rest) = split_at_ascii(rest, b':')?;
+        let (account, resource) = split_at_ascii(rest, b':')?;
+        Some(Self { partition, service, region, account, resource })
     }
 }
 

@@ -1,5 +1,7 @@
 //! Bucket names in host names (<https://docs.aws.amazon.com/AmazonS3/latest/userguide/VirtualHosting.html>).
 
+use crate::base::ascii_fields;
+
 /// Returns the host name without the port, in lower case.
 pub fn name_of_host(host: &str) -> String {
     let name = match host.rsplit_once(':') {
@@ -19,8 +21,7 @@ pub fn with_localhost(domains: &[String]) -> Vec<String> {
 
 /// Returns the name before `.localhost` in a host. It is a bucket or just another name of the server.
 pub fn name_below_localhost(host: &str) -> Option<String> {
-    let has_domain = host
-        .split('.')
+    let has_domain = ascii_fields(host, b'.')
         .skip(1)
         .filter_map(|label| label.get(..LOCALHOST.len()))
         .any(|start| start.eq_ignore_ascii_case(LOCALHOST));

@@ -2,9 +2,9 @@
 
 use std::borrow::Cow;
 
-use percent_encoding::percent_decode_str;
-
 use super::read_marks::ReadMarks;
+use crate::base::ascii_fields;
+use crate::base::split_at_ascii;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 
@@ -21,8 +21,8 @@ impl<'a> Query<'a> {
     /// the percent-encoding is invalid or the result is not UTF-8.
     pub fn parse(raw: &'a str) -> Result<Self, Error> {
         let mut parameters = Vec::new();
-        for parameter in raw.split('&').filter(|parameter| !parameter.is_empty()) {
-            let (name, value) = parameter.split_once('=').unwrap_or((parameter, ""));
+        for parameter in ascii_fields(raw, b'&').filter(|parameter| !parameter.is_empty()) {
+            let (name, value) = split_at_ascii(parameter, b'=').unwrap_or((parameter, ""));
             parameters.push((decode_form(name)?, decode_form(value)?));
         }
         Ok(Self { parameters, read: ReadMarks::default() })
@@ -95,15 +95,21 @@ fn decode_form(text: &str) -> Result<Cow<'_, str>, Error> {
 /// Decodes percent-encoding once. Returns `InvalidURI` if it is invalid or the result is not UTF-8.
 pub fn decoded(text: &str) -> Result<Cow<'_, str>, Error> {
     let invalid = || Error::new(ErrorCode::InvalidURI);
-    let mut rest = text.as_bytes();
-    while let Some(at) = memchr::memchr(b'%', rest) {
-        let digits = rest.get(at + 1..at + 3).ok_or_else(invalid)?;
-        if !digits.iter().all(u8::is_ascii_hexdigit) {
+    let mut pieces = ascii_fields(text, b'%');
+    let Some(first) = pieces.next().filter(|first| first.len() < text.len()) else {
+        return Ok(Cow::Borrowed(text));
+    };
+    let mut bytes = Vec::with_capacity(text.len());
+    bytes.extend_from_slice(first.as_bytes());
+    for piece in pieces {
+        let (digits, plain) = piece.as_bytes().split_first_chunk::<2>().ok_or_else(invalid)?;
+        let [Some(high), Some(low)] = digits.map(|digit| char::from(digit).to_digit(16)) else {
             return Err(invalid());
-        }
-        rest = &rest[at + 3..];
+        };
+        bytes.push((high << 4 | low) as u8);
+        bytes.extend_from_slice(plain);
     }
-    percent_decode_str(text).decode_utf8().map_err(|_| invalid())
+    String::from_utf8(bytes).map(Cow::Owned).map_err(|_| invalid())
 }
 
 #[cfg(test)]

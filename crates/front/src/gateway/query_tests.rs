@@ -24,3 +24,19 @@ fn decoding_keeps_every_byte() {
     assert_eq!(decoded("a%00//../%2e%2E+b").unwrap(), "a\0//../..+b");
     assert_eq!(decoded("%25%32%35").unwrap(), "%25");
 }
+
+#[test]
+fn all_short_texts_are_decoded_like_the_library_does() {
+    const PIECES: [&str; 8] = ["", "%", "2", "F", "g", "é", "%c3", "%A9"];
+    for number in 0..8_usize.pow(5) {
+        let text: String = (0..5).map(|place| PIECES[number >> (3 * place) & 7]).collect();
+        // The library keeps an invalid escape as it is.
+        let is_escape = |after: &str| after.bytes().take(2).filter(u8::is_ascii_hexdigit).count() == 2;
+        let expected = percent_encoding::percent_decode_str(&text).decode_utf8().ok();
+        assert_eq!(
+            decoded(&text).ok(),
+            expected.filter(|_| text.split('%').skip(1).all(is_escape)),
+            "{text}"
+        );
+    }
+}

@@ -19,9 +19,12 @@ impl<'a> Request<'a> {
     /// Creates the head from the request that actix parsed. Returns `InvalidURI` if the query cannot be
     /// decoded.
     pub fn new(head: &'a HttpRequest) -> Result<Self, Error> {
-        let headers = head.headers().iter().map(|(name, value)| (name.as_str(), value.as_bytes()));
+        let mut headers = Vec::with_capacity(head.headers().len_keys());
+        for (name, value) in head.headers() {
+            headers.push((name.as_str(), value.as_bytes()));
+        }
         let uri = head.uri();
-        Self::parse(head.method().as_str(), uri.path(), uri.query().unwrap_or_default(), headers.collect())
+        Self::parse(head.method().as_str(), uri.path(), uri.query().unwrap_or_default(), headers)
     }
 }
 

@@ -170,30 +170,32 @@ impl Writer {
     /// Escapes special characters. Control characters that XML cannot contain become references, as in listings of
     /// S3. Clients can avoid them with `encoding-type=url`, and [`Writer::name`] never writes them.
     fn escaped(&mut self, text: &str) {
-        let mut plain = 0;
-        for (at, byte) in text.bytes().enumerate() {
-            let escape = match byte {
-                b'&' => "&amp;",
-                b'<' => "&lt;",
-                b'>' => "&gt;",
-                b'"' => "&quot;",
-                b'\r' => "&#13;",
-                0..=8 | 11 | 12 | 14..=31 => {
-                    self.out.extend_from_slice(&text.as_bytes()[plain..at]);
-                    self.raw("&#x");
-                    self.raw(&format!("{byte:x};"));
-                    plain = at + 1;
-                    continue;
-                }
-                _ => continue,
-            };
-            self.out.extend_from_slice(&text.as_bytes()[plain..at]);
-            self.raw(escape);
-            plain = at + 1;
+        let mut rest = text.as_bytes();
+        while let Some(at) = rest.iter().position(|byte| NEEDS_ESCAPE[usize::from(*byte)]) {
+            self.out.extend_from_slice(&rest[..at]);
+            match rest[at] {
+                b'&' => self.raw("&amp;"),
+                b'<' => self.raw("&lt;"),
+                b'>' => self.raw("&gt;"),
+                b'"' => self.raw("&quot;"),
+                b'\r' => self.raw("&#13;"),
+                control => self.raw(&format!("&#x{control:x};")),
+            }
+            rest = &rest[at + 1..];
         }
-        self.out.extend_from_slice(&text.as_bytes()[plain..]);
+        self.out.extend_from_slice(rest);
     }
 }
+
+/// Tells for each byte whether it is written as a reference. The table needs fewer instructions than the comparisons.
+static NEEDS_ESCAPE: [bool; 256] = {
+    let (mut table, mut byte) = ([false; 256], 0_u8);
+    while byte.is_ascii() {
+        table[byte as usize] = matches!(byte, b'&' | b'<' | b'>' | b'"' | 0..=8 | 11..=31);
+        byte += 1;
+    }
+    table
+};
 
 /// Returns whether XML 1.0 allows a character (<https://www.w3.org/TR/xml/#charsets>).
 const fn is_allowed(character: char) -> bool {

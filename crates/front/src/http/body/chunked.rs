@@ -15,6 +15,8 @@ use bytes::Bytes;
 
 use crate::auth::AwsChunked;
 use crate::auth::ChunkSigner;
+use crate::base::ascii_fields;
+use crate::base::split_at_ascii;
 use crate::s3::checksum::ChecksumAlgorithm;
 use crate::s3::error_code::ErrorCode;
 
@@ -128,7 +130,7 @@ impl Decoder {
     /// Creates a decoder for a body of `decoded_length` bytes (`x-amz-decoded-content-length`).
     /// `x_amz_trailer` is the header with the comma-separated trailer names; empty if it was not sent.
     pub fn new(chunked: AwsChunked, decoded_length: u64, x_amz_trailer: &str) -> Self {
-        let names = x_amz_trailer.split(',').map(str::trim).filter(|name| !name.is_empty());
+        let names = ascii_fields(x_amz_trailer, b',').map(str::trim).filter(|name| !name.is_empty());
         Self {
             signer: chunked.signer,
             trailer: chunked.trailer,
@@ -297,7 +299,7 @@ impl Decoder {
             };
         }
         let text = std::str::from_utf8(line).map_err(|_| DecodeError::MalformedTrailer)?;
-        let (name, value) = text.split_once(':').ok_or(DecodeError::MalformedTrailer)?;
+        let (name, value) = split_at_ascii(text, b':').ok_or(DecodeError::MalformedTrailer)?;
         let (name, value) = (name.trim().to_ascii_lowercase(), value.trim());
         if let Some(signer) = &mut self.signer
             && name == "x-amz-trailer-signature"
