@@ -12,6 +12,7 @@ use super::services::Dependency;
 use super::services::DependencyJob;
 use super::sign_in::DirectoryJob;
 use super::task_senders::SenderCheck;
+use super::upgrade::UpgradeJob;
 use holdall_core::config::Config;
 use holdall_core::config::LiveSetting;
 use holdall_core::sys::disk::has_temporary_directory;
@@ -90,6 +91,7 @@ pub(super) fn start(
             on_primary(Box::new(LifecycleJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock)))),
             Box::new(UsageHistoryJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
             Box::new(PreviewJob::new(Arc::clone(&store_for_jobs))),
+            on_primary(Box::new(UpgradeJob::new(&service))),
             check(Dependency::Vault),
             check(Dependency::IdentityProviders),
             Box::new(OrphanSweepJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock), sweep)),

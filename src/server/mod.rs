@@ -54,6 +54,7 @@ mod task_senders;
 pub mod telemetry;
 mod trace_variables;
 mod traces;
+mod upgrade;
 pub(crate) mod valid_roster;
 mod volumes;
 pub(crate) mod waiting;
@@ -402,7 +403,7 @@ fn apply_setup(config: &Config, service: &Service) -> Result<(), Error> {
     let runtime = storage::runtime()?;
     // A server with full disks must start, so that its users can delete objects.
     if let Err(error) = runtime.block_on(service.upgrade()) {
-        tracing::warn!(%error, "stored policies and home folders were not upgraded; the next start tries again");
+        tracing::warn!(%error, "stored policies and home folders were not upgraded; the job upgrade tries again");
     }
     let Some(path) = &config.setup_file else { return Ok(()) };
     let failed = |reason: String| Error::Other(format!("the setup file cannot be applied: {reason}"));

@@ -15,3 +15,5 @@ mod schema;
 mod settings;
 mod state_directory;
 mod terminal;
+#[cfg(feature = "failpoints")]
+mod upgrade;

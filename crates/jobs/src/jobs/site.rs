@@ -98,6 +98,10 @@ impl Job for OnPrimary {
         self.1.sharing()
     }
 
+    fn has_silent_phases(&self) -> bool {
+        self.1.has_silent_phases()
+    }
+
     fn cursor(&self) -> Vec<u8> {
         self.1.cursor()
     }

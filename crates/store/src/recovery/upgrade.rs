@@ -6,6 +6,7 @@ use crate::meta::records::Empty;
 use crate::recovery::copier::arrival::change_targets;
 use crate::recovery::standby::Sites;
 use crate::store::Error;
+use crate::sys::failpoint::failpoint;
 
 impl Sites<'_> {
     /// Returns whether this site must still upgrade its data. A standby gets the result from its primary.
@@ -32,6 +33,8 @@ impl Sites<'_> {
 
     /// Records that the store and all layers above it have upgraded their data.
     pub async fn finish_format_14(self) -> Result<(), Error> {
+        failpoint!("recovery::upgrade::before_finish", error)
+            .map_err(|error| Error::Unavailable { reason: error.to_string() })?;
         self.store.put_row(SystemRow::Upgraded14.row(), &Empty).await
     }
 }

@@ -30,7 +30,7 @@ impl RecoveryRequest<'_> {
                 };
                 // The old primary may have been lost before it was upgraded.
                 if promoted && let Err(error) = self.request.state.backend.identities()?.upgrade().await {
-                    tracing::warn!(%error, "the data of an earlier release was not upgraded; the next start tries again");
+                    tracing::warn!(%error, "the data of an earlier release was not upgraded; the job upgrade tries again");
                 }
                 return Ok(json(
                     StatusCode::OK,

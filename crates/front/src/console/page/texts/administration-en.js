@@ -314,6 +314,7 @@ export default {
     job_replication: 'Copies changes to other servers',
     job_scrub: 'Reads all data, and checks it for damage',
     job_sweep: 'Removes remains of interrupted uploads',
+    job_upgrade: 'Completes the upgrade of data from an earlier release',
     'job_usage-history': 'Records the size of buckets once a day',
     job_previews: 'Deletes the previews of deleted files',
     job_vault: 'Keeps the connection to the key store',

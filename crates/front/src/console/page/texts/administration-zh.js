@@ -314,6 +314,7 @@ export default {
     job_replication: '把更改远程复制到其他服务器',
     job_scrub: '读取所有数据并检查是否损坏',
     job_sweep: '清除中断上传的残留',
+    job_upgrade: '完成早期版本数据的升级',
     'job_usage-history': '每天记录一次存储桶的大小',
     job_previews: '清理已删除文件的预览',
     job_vault: '保持与密钥库的连接',

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::collections::HashMap;
 use std::collections::HashSet;
 
-use futures_util::future::try_join_all;
+use futures_util::future::join_all;
 
 use super::Drive;
 use super::PlaceList;
@@ -118,12 +118,13 @@ impl Service {
     }
 
     /// Stores the names that releases before format 14 showed in the drives of all users. They stored none, and a share may end before
-    /// its recipient opens the drive again.
+    /// its recipient opens the drive again. Returns the first error, after it has tried all users.
     pub(in crate::ops) async fn record_place_names(&self) -> Result<(), Error> {
         let identities = self.store.identities();
         if identities.scan::<Empty>(SystemRow::Share.row(), None, 1).await?.is_empty() {
             return Ok(());
         }
+        let mut result = Ok(());
         for account in self.iam.all_accounts().await? {
             let mut after = None;
             loop {
@@ -131,11 +132,11 @@ impl Service {
                     identities.scan::<User>(identity_keys::users(account), after, USERS_AT_ONCE).await?;
                 let Some((last, _)) = users.last() else { break };
                 after = Some(last.clone());
-                try_join_all(users.iter().map(|(_, user)| self.record_names_of(account, &user.record)))
-                    .await?;
+                let recorded = users.iter().map(|(_, user)| self.record_names_of(account, &user.record));
+                result = join_all(recorded).await.into_iter().fold(result, Result::and);
             }
         }
-        Ok(())
+        result
     }
 
     async fn record_names_of(&self, account: AccountId, user: &User) -> Result<(), Error> {
