@@ -13,6 +13,7 @@ use crate::server::plan::PlanError;
 use crate::server::valid_roster;
 use crate::server::valid_roster::RosterCopy;
 use holdall_core::base::DeploymentId;
+use holdall_core::base::VolumeId;
 use holdall_core::sys::disk::Disk;
 use holdall_core::sys::disk::FileLock;
 use holdall_core::sys::disk::RealDisk;
@@ -40,6 +41,30 @@ pub(super) struct LockedDeployment {
 }
 
 impl LockedDeployment {
+    /// Returns the ids of the members that are present.
+    pub(super) fn present(&self) -> Vec<VolumeId> {
+        self.volumes.iter().map(|volume| volume.id()).collect()
+    }
+
+    /// Changes the roster, and writes it to all volumes. Only the `required` ones must accept it, because a server writes the other copies at its
+    /// start. Deployments without a roster have only one replica, and need no change.
+    pub(super) fn change_roster(
+        &mut self,
+        required: impl Fn(VolumeId) -> bool,
+        change: impl FnOnce(&mut Roster),
+    ) -> Result<(), Error> {
+        let Some(roster) = &mut self.roster else { return Ok(()) };
+        change(roster);
+        roster.revision += 1;
+        for volume in &self.volumes {
+            let stored = volume.store_roster(roster);
+            if required(volume.id()) {
+                stored?;
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the paths where the roster requires a metadata replica and there is none.
     pub(super) fn missing_replicas(&self) -> Vec<PathBuf> {
         let volumes = self.voters.iter().filter(|_| self.roster.is_some());

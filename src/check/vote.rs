@@ -20,6 +20,9 @@ use holdall_core::base::VolumeId;
 use holdall_core::config::Config;
 use holdall_core::sys::disk::Disk as _;
 use holdall_core::sys::disk::RealDisk;
+use holdall_core::sys::entropy::Entropy as _;
+use holdall_core::sys::entropy::SystemEntropy;
+use holdall_engines::volume::Roster;
 use holdall_store::store::METADATA;
 
 /// Result of making one replica the only voter.
@@ -57,12 +60,16 @@ pub fn plan(config: &Config, volume: &str) -> Result<SoleVoter, Error> {
 /// # Errors
 /// The same as for [`plan`], or a roster cannot be written.
 pub fn run(config: &Config, volume: &str) -> Result<SoleVoter, Error> {
-    let opened = open::open_for_change(&config.storage.volumes)?;
+    let mut opened = open::open_for_change(&config.storage.volumes)?;
     let (sole, id) = inspect(config, &opened, volume)?;
     for (from, to) in &sole.moved {
         rename(from, to)?;
     }
-    set_voters(&opened, |member| member == id)?;
+    let (votes, present) = (|volume| volume == id, opened.present());
+    opened.change_roster(votes, |roster| {
+        record_recovery(roster, &present);
+        set_voters(roster, votes);
+    })?;
     Ok(sole)
 }
 
@@ -94,18 +101,21 @@ fn inspect(config: &Config, opened: &LockedDeployment, named: &str) -> Result<(S
     Ok((sole, volume.id()))
 }
 
-/// Writes to all rosters which volumes vote on metadata commits. A running server gives other volumes their
-/// vote back. Without rosters there is nothing to do, because those deployments have only one replica.
-pub(super) fn set_voters(opened: &LockedDeployment, votes: impl Fn(VolumeId) -> bool) -> Result<(), Error> {
-    let Some(mut roster) = opened.roster.clone() else { return Ok(()) };
+/// Starts a new branch of the history, to which all `present` volumes belong.
+pub(super) fn record_recovery(roster: &mut Roster, present: &[VolumeId]) {
+    let mut random = [0; 8];
+    SystemEntropy.fill(&mut random);
+    roster.recoveries.push(u64::from_le_bytes(random));
+    for member in &mut roster.members {
+        member.missed_rebuild &= !present.contains(&member.volume);
+    }
+}
+
+/// Sets which volumes vote on metadata commits. A running server gives other volumes their vote back.
+pub(super) fn set_voters(roster: &mut Roster, votes: impl Fn(VolumeId) -> bool) {
     for member in &mut roster.members {
         member.metadata = votes(member.volume);
     }
-    roster.revision += 1;
-    for volume in &opened.volumes {
-        volume.store_roster(&roster)?;
-    }
-    Ok(())
 }
 
 /// Returns an unused path beside a replica that is moved aside.

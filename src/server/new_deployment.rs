@@ -67,6 +67,8 @@ pub(super) fn create(
     }
     let meta = start.open_metadata(&new_roster, voters())?;
     roster::mark(&meta)?;
+    // An early stop must not leave a replica empty. The status names one that has stalled.
+    meta.wait_for_replicas();
     let formed = Roster { revision: 1, ..new_roster };
     for volume in &volumes {
         volume.store_roster(&formed)?;

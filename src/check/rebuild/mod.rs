@@ -24,7 +24,6 @@ use super::ProgressReporter;
 use super::findings::Findings;
 use super::open;
 use super::replicas;
-use super::vote;
 use crate::server::Error;
 use holdall_core::config::Config;
 use holdall_core::sys::entropy::SystemEntropy;
@@ -152,9 +151,6 @@ pub fn run(
     progress: &dyn ProgressReporter,
 ) -> Result<Rebuilt, Error> {
     let mut opened = open::open_for_change(&config.storage.volumes)?;
-    // A removed volume without a path cannot return. The new metadata does not know its files, so the sweep would delete them.
-    let members = opened.roster.iter_mut().flat_map(|roster| &mut roster.members);
-    members.filter(|member| !member.belongs()).for_each(|member| member.path.clear());
     let plan = Plan::of(&opened);
     let database = Database::create(&plan, config)?;
     let mut rebuilt = Rebuilt::default();
@@ -181,7 +177,7 @@ pub fn run(
     packs::run(&mut batch, &opened.volumes, found_packs, progress, &mut rebuilt)?;
     archive::run(&mut batch, options, config, progress, &mut rebuilt)?;
     finish::run(batch, options, config, &SystemEntropy, progress, &mut rebuilt)?;
-    rebuilt.moved = database.put_in_place(&plan, opened.deployment)?;
-    vote::set_voters(&opened, |member| plan.into.iter().any(|(name, _)| *name == member.to_string()))?;
+    let complete = database.close(opened.deployment, &mut rebuilt)?;
+    rebuilt.moved = place::put_in_place(&mut opened, &plan, &complete)?;
     Ok(rebuilt)
 }

@@ -3,20 +3,27 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use super::Rebuilt;
 use crate::check::open::LockedDeployment;
 use crate::check::vote::lost_path;
+use crate::check::vote::record_recovery;
 use crate::check::vote::rename;
+use crate::check::vote::set_voters;
 use crate::server::Error;
 use holdall_core::base::DeploymentId;
+use holdall_core::base::VolumeId;
 use holdall_core::config::Config;
 use holdall_core::sys::clock::SystemClock;
 use holdall_core::sys::disk::Disk;
 use holdall_core::sys::disk::RealDisk;
+use holdall_core::sys::failpoint::failpoint;
 use holdall_core::sys::metrics::Metrics;
 use holdall_engines::meta;
 use holdall_engines::meta::Durability;
 use holdall_engines::meta::MetadataStore;
 use holdall_engines::meta::ReplicaPlace;
+use holdall_engines::meta::ReplicaStatus;
+use holdall_engines::meta::Role;
 use holdall_engines::volume::Volume;
 use holdall_store::store::METADATA;
 
@@ -55,21 +62,18 @@ impl Plan {
 /// New metadata that is not in use yet.
 pub(super) struct Database {
     pub(super) meta: MetadataStore,
-    /// Current and final directory of each replica.
-    replicas: Vec<(PathBuf, PathBuf)>,
 }
 
 impl Database {
     /// Creates an empty database. Deletes the remains of an interrupted rebuild.
     pub(super) fn create(plan: &Plan, config: &Config) -> Result<Self, Error> {
-        let (mut places, mut replicas) = (Vec::new(), Vec::new());
+        let mut places = Vec::new();
         for (name, place) in &plan.into {
             let path = place.with_file_name(REBUILDING);
             if RealDisk.list(&path).is_ok() {
                 meta::discard(&path)?;
             }
-            places.push(ReplicaPlace::new(name.clone(), path.clone()));
-            replicas.push((path, place.clone()));
+            places.push(ReplicaPlace::new(name.clone(), path));
         }
         let options = meta::Options {
             durability: Durability::Strict,
@@ -80,21 +84,53 @@ impl Database {
         };
         let metrics = Arc::new(Metrics::new().map_err(|error| Error::Other(error.to_string()))?);
         let meta = MetadataStore::open(&places, &options, metrics, &SystemClock)?;
-        Ok(Self { meta, replicas })
+        Ok(Self { meta })
     }
 
-    /// Closes the new metadata, moves the old one aside, and renames the new one. Returns the new paths of
-    /// the old metadata.
-    pub(super) fn put_in_place(
+    /// Completes and closes the new metadata. Returns the replicas that have all of it, and reports the others.
+    pub(super) fn close(
         self,
-        plan: &Plan,
         deployment: DeploymentId,
-    ) -> Result<Vec<(PathBuf, PathBuf)>, Error> {
+        rebuilt: &mut Rebuilt,
+    ) -> Result<Vec<ReplicaPlace>, Error> {
         self.meta.bind(deployment).map_err(|error| Error::Other(error.to_string()))?;
+        let (complete, incomplete) = self.meta.wait_for_replicas();
         drop(self.meta);
-        for (from, to) in plan.moved.iter().chain(&self.replicas) {
-            rename(from, to)?;
+        for ReplicaStatus { path, role, .. } in incomplete {
+            let reason =
+                if let Role::Failed { reason } = role { reason } else { "it makes no progress".to_owned() };
+            let volume = path.parent().unwrap_or(&path).display();
+            rebuilt.left_out.push(format!("{volume} has no replica of the new metadata: {reason}"));
+            // Its disk may have failed.
+            let _ = meta::discard(&path);
         }
-        Ok(plan.moved.clone())
+        Ok(complete.into_iter().map(|replica| ReplicaPlace::new(replica.name, replica.path)).collect())
     }
+}
+
+/// Moves the old metadata aside, and makes the new replicas the voters. Returns the new paths of the old metadata.
+pub(super) fn put_in_place(
+    opened: &mut LockedDeployment,
+    plan: &Plan,
+    replicas: &[ReplicaPlace],
+) -> Result<Vec<(PathBuf, PathBuf)>, Error> {
+    let votes = |volume: VolumeId| replicas.iter().any(|replica| replica.name == volume.to_string());
+    let present = opened.present();
+    // The roster comes first: no interruption may leave the new metadata in use while a volume that was not read can return.
+    opened.change_roster(votes, |roster| {
+        roster
+            .members
+            .iter_mut()
+            .for_each(|member| member.missed_rebuild = !present.contains(&member.volume));
+        record_recovery(roster, &present);
+    })?;
+    for (from, to) in &plan.moved {
+        rename(from, to)?;
+    }
+    for replica in replicas {
+        rename(&replica.path, &replica.path.with_file_name(METADATA))?;
+    }
+    failpoint!("check::rebuild::before_voters");
+    opened.change_roster(votes, |roster| set_voters(roster, votes))?;
+    Ok(plan.moved.clone())
 }

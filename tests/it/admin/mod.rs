@@ -10,6 +10,7 @@ mod erasure;
 mod event_targets;
 mod finding;
 mod parity;
+mod returning;
 #[path = "../../../crates/front/src/api/admin/tests/schema.rs"]
 mod schema;
 mod settings;

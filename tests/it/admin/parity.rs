@@ -2,8 +2,6 @@
 
 use std::process::Command;
 
-use holdall::sys::disk::Disk as _;
-use holdall::sys::disk::RealDisk;
 use serde_json::json;
 
 use super::api::Api;
@@ -182,63 +180,6 @@ fn a_replacement_that_gives_up_an_object_needs_force() {
     assert!(refused.code == 1 && refused.err.contains("with force"), "{refused:?}");
     let forced = process.run_ok(&[&replace[..], &["--force"]].concat());
     assert!(forced.contains("has replaced the old volume"), "{forced}");
-}
-
-#[test]
-fn a_replaced_volume_returns_unless_the_metadata_was_rebuilt_without_it() {
-    for is_rebuilt in [false, true] {
-        let mut process = Process::start(3, &[]);
-        assert_eq!(process.s3().put("/bucket", "").status, 200);
-        assert_eq!(process.s3().put("/bucket/key", vec![7; 1 << 20]).status, 200);
-        process.stop();
-        let (first, place, old) = (process.volume(0), process.volume(2), process.volume(9));
-        RealDisk.rename(&place, &old).unwrap();
-        process.resume(3, &[]).unwrap();
-        process.run_ok(&["volume", "replace", argument(&place), argument(&place), "--no-wait"]);
-        if is_rebuilt {
-            process.stop();
-            process.run_ok(&["metadata", "rebuild", argument(&first), "--force", "--yes"]);
-            process.resume(3, &[]).unwrap();
-        }
-        let added = process.run(&["volume", "add", argument(&old), "--no-wait"]);
-        assert_eq!(added.code, i32::from(is_rebuilt), "{added:?}");
-        assert_eq!(added.err.contains("was rebuilt"), is_rebuilt, "{added:?}");
-    }
-}
-
-#[test]
-fn no_command_trusts_a_removed_volume_that_was_used_on_its_own() {
-    let mut process = Process::start(3, &[]);
-    process.stop();
-    let [first, second, old, elsewhere] = [0, 1, 2, 9].map(|number| process.volume(number));
-    let hide = |path: &std::path::Path| RealDisk.rename(path, &path.with_extension("hidden")).unwrap();
-    let show = |path: &std::path::Path| RealDisk.rename(&path.with_extension("hidden"), path).unwrap();
-    RealDisk.rename(&old, &elsewhere).unwrap();
-    process.resume(2, &[]).unwrap();
-    process.run_ok(&["volume", "remove", argument(&old), "--force"]);
-    process.stop();
-    RealDisk.rename(&elsewhere, &old).unwrap();
-    [&first, &second].into_iter().for_each(|path| hide(path));
-    for _ in 0..5 {
-        process.run_ok(&["metadata", "adopt", "--from", argument(&old), argument(&old), "--yes"]);
-    }
-    [&first, &second].into_iter().for_each(|path| show(path));
-
-    let (first, old) = (argument(&first), argument(&old));
-    for is_rebuilt in [false, true] {
-        if is_rebuilt {
-            process.run_ok(&["metadata", "rebuild", first, "--force", "--yes"]);
-        }
-        for command in [
-            &["check"][..],
-            &["metadata", "adopt", "--yes", "--from", first],
-            &["metadata", "rebuild", "--force", "--yes"],
-        ] {
-            let refused = process.run(&[command, &[old, first]].concat());
-            assert!(refused.code != 0 && refused.err.contains("in use since"), "{command:?}: {refused:?}");
-        }
-        assert!(process.resume(3, &[]).unwrap_err().contains("in use since"));
-    }
 }
 
 #[test]

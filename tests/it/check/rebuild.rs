@@ -145,6 +145,25 @@ fn a_rebuild_restores_all_objects_in_part_files() {
 }
 
 #[test]
+#[cfg(feature = "failpoints")]
+fn a_rebuild_waits_for_a_replica_that_lags() {
+    use holdall::sys::failpoint;
+    let mut server = Server::with(3, |_| {});
+    server.stop();
+    lose_metadata(&server);
+    // The leader does not catch up, so each of two replicas gets a turn.
+    for (name, _) in &rebuild::plan(server.config()).unwrap().into[1..] {
+        let point = format!("meta::replica::before_catch_up::{name}");
+        failpoint::set(&point, Some(failpoint::Action::Delay(Duration::from_secs(2))));
+        assert_eq!(rebuild(server.config(), false).left_out, [""; 0]);
+        failpoint::set(&point, None);
+        let report =
+            check::run(server.config(), Options { deep: true, examples_max: 5 }, &NoProgress).unwrap();
+        assert!(report.is_clean(), "{report:#?}");
+    }
+}
+
+#[test]
 fn a_rebuild_keeps_the_roles_and_classes_of_volumes() {
     let mut server = Server::with(4, |config| config.storage.replicas = Some(2));
     let admin = |server: &Server| server.client().at(server.admin_address());

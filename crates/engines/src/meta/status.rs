@@ -1,6 +1,14 @@
 //! Location and status of replicas.
 
 use std::path::PathBuf;
+use std::time::Duration;
+
+use super::MetadataStore;
+use crate::sys::timer;
+
+/// Time without progress after which a replica counts as stalled.
+const STALL_MAX: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Location of a replica.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,4 +68,31 @@ pub struct ReplicaStatus {
     pub commit: u64,
     /// `true` if the replica counts for the majority.
     pub voter: bool,
+}
+
+impl MetadataStore {
+    /// Waits for the replicas that lag, because a commit needs only a majority. Returns the complete ones, and those that have stalled.
+    #[doc(hidden)]
+    pub fn wait_for_replicas(&self) -> (Vec<ReplicaStatus>, Vec<ReplicaStatus>) {
+        let is_complete = |replica: &ReplicaStatus| {
+            matches!(replica.role, Role::Leader | Role::Follower) && replica.commit == self.newest_commit()
+        };
+        let copied = |replica: &ReplicaStatus| match replica.role {
+            Role::Rebuilding { done_bytes, .. } => done_bytes,
+            _ => 0,
+        };
+        let (mut furthest, mut advanced) = ((0_u64, 0_u64), timer::now());
+        loop {
+            let replicas = self.replicas();
+            let progress =
+                (replicas.iter().map(|replica| replica.commit).sum(), replicas.iter().map(copied).sum());
+            if progress > furthest {
+                (furthest, advanced) = (progress, timer::now());
+            }
+            if replicas.iter().all(is_complete) || timer::since(advanced) > STALL_MAX {
+                return replicas.into_iter().partition(is_complete);
+            }
+            timer::block_for(POLL_INTERVAL);
+        }
+    }
 }

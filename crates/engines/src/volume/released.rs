@@ -44,7 +44,12 @@ impl RosterMember {
 
     fn internal(self) -> super::RosterMember {
         let Self { volume, path, state, metadata, capacity_bytes, place, added } = self;
-        super::RosterMember { volume, path, state, metadata, capacity_bytes, place, added, label: None }
+        super::RosterMember {
+            state,
+            metadata,
+            place,
+            ..super::RosterMember::new(volume, path, capacity_bytes, added)
+        }
     }
 }
 
@@ -62,7 +67,7 @@ pub struct Roster {
 }
 
 impl From<super::Roster> for Roster {
-    fn from(super::Roster { deployment, revision, point_bytes, members }: super::Roster) -> Self {
+    fn from(super::Roster { deployment, revision, point_bytes, members, .. }: super::Roster) -> Self {
         let member = |member| {
             let super::RosterMember { volume, path, state, metadata, capacity_bytes, place, added, .. } =
                 member;
@@ -108,7 +113,7 @@ impl Roster {
         Ok(super::Roster::read(disk, root)?.map(Self::from))
     }
 
-    /// Returns the internal roster, with the labels of the newest readable copy in these directories.
+    /// Returns the internal roster, with the labels and recoveries of the newest readable copy in these directories.
     #[doc(hidden)]
     pub fn with_labels_in<'a>(
         self,
@@ -117,9 +122,13 @@ impl Roster {
     ) -> super::Roster {
         let copies = roots.into_iter().filter_map(|root| super::Roster::read(disk, root).ok().flatten());
         let stored = copies.max_by_key(|copy| copy.revision);
-        let member = |member: RosterMember| super::RosterMember {
-            label: stored.as_ref().and_then(|stored| stored.member(member.volume)?.label),
-            ..member.internal()
+        let member = |member: RosterMember| {
+            let known = stored.as_ref().and_then(|stored| stored.member(member.volume));
+            super::RosterMember {
+                label: known.and_then(|known| known.label),
+                missed_rebuild: known.is_some_and(|known| known.missed_rebuild),
+                ..member.internal()
+            }
         };
         let Self { deployment, revision, point_bytes, members } = self;
         super::Roster {
@@ -127,6 +136,7 @@ impl Roster {
             revision,
             point_bytes,
             members: members.into_iter().map(member).collect(),
+            recoveries: stored.map(|stored| stored.recoveries).unwrap_or_default(),
         }
     }
 }

@@ -24,7 +24,7 @@ use super::VolumeErrorKind;
 pub(super) const NAME: &str = "holdall-roster.json";
 /// Name of the file while it is being written.
 pub(super) const NEW_NAME: &str = "holdall-roster.new";
-/// Newest format that this release reads and writes. It adds the labels, and a roster without any has format 1.
+/// Newest format that this release reads and writes. It adds labels and recoveries, and a roster without any has format 1.
 const FORMAT: u16 = 2;
 
 /// Maximum number of volumes that vote on metadata commits. Each of them has a replica of the metadata.
@@ -86,13 +86,25 @@ pub struct RosterMember {
     pub added: Timestamp,
     /// Role and class. `None` if the roster never had them.
     pub label: Option<VolumeLabel>,
+    /// `true` if the metadata was rebuilt without this volume, so that the sweep would delete files that exist only there.
+    pub missed_rebuild: bool,
 }
 
 impl RosterMember {
     /// Creates a member for a new volume, with points of its own.
     pub const fn new(volume: VolumeId, path: PathBuf, capacity_bytes: u64, added: Timestamp) -> Self {
         let state = VolumeState::Active;
-        Self { volume, path, state, metadata: false, capacity_bytes, place: volume, added, label: None }
+        Self {
+            volume,
+            path,
+            state,
+            metadata: false,
+            capacity_bytes,
+            place: volume,
+            added,
+            label: None,
+            missed_rebuild: false,
+        }
     }
 
     /// Returns whether the volume was not removed.
@@ -124,6 +136,9 @@ pub struct Roster {
     /// All volumes that ever belonged to the deployment. Removed ones stay in the list, so that their disks
     /// are recognized.
     pub members: Vec<RosterMember>,
+    /// A random id for each time that the metadata was adopted or rebuilt, the oldest first. Like a new timeline in PostgreSQL, each
+    /// starts a branch of the deployment's history.
+    pub recoveries: Vec<u64>,
 }
 
 #[derive(serde::Serialize, serde::Deserialize)]
@@ -140,6 +155,8 @@ struct Body {
     revision: u64,
     point_bytes: u64,
     members: Vec<MemberBody>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    recoveries: Vec<u64>,
 }
 
 #[derive(serde::Serialize, serde::Deserialize)]
@@ -155,6 +172,8 @@ struct MemberBody {
     role: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     class: Option<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    missed_rebuild: bool,
 }
 
 impl MemberBody {
@@ -174,7 +193,7 @@ impl Roster {
     pub fn forming(deployment: DeploymentId, members: Vec<RosterMember>) -> Self {
         let total: u64 = members.iter().map(|member| member.capacity_bytes).fold(0, u64::saturating_add);
         let point_bytes = (total / (POINTS_AVERAGE * members.len().max(1) as u64)).max(1);
-        Self { deployment, revision: 0, point_bytes, members }
+        Self { deployment, revision: 0, point_bytes, members, recoveries: Vec::new() }
     }
 
     /// Returns the volumes that were not removed, in the order in which they were added.
@@ -214,6 +233,11 @@ impl Roster {
         self.belonging().count() / 2 + 1
     }
 
+    /// Returns whether a copy has a recovery that this roster lacks. Its volume can have files that the metadata does not know.
+    pub fn is_forked_by(&self, copy: &Self) -> bool {
+        !self.recoveries.starts_with(&copy.recoveries)
+    }
+
     /// Writes the volume's copy. After a crash, the file is either the old roster or the new one.
     pub(super) fn write(&self, disk: &dyn Disk, root: &Path) -> Result<(), Error> {
         let path = root.join(NAME);
@@ -221,7 +245,8 @@ impl Roster {
             |_| Error::new("write", &path, VolumeErrorKind::Corrupt("the roster cannot be written as JSON"));
         let roster = self.body();
         let crc32 = crc32(&roster).map_err(unwritable)?;
-        let format = if self.members.iter().any(|member| member.label.is_some()) { FORMAT } else { 1 };
+        let has_labels = self.members.iter().any(|member| member.label.is_some());
+        let format = if has_labels || !self.recoveries.is_empty() { FORMAT } else { 1 };
         let document = Document { format, crc32, roster };
         let text = serde_json::to_string_pretty(&document).map_err(unwritable)?;
         replace_file(disk, &path, text.as_bytes()).map_err(|error| Error::io("write", &path, error))
@@ -258,12 +283,14 @@ impl Roster {
             added_ms: member.added.as_millis(),
             role: member.label.map(|label| label.role.name().to_owned()),
             class: member.class().map(|class| class.name().to_owned()),
+            missed_rebuild: member.missed_rebuild,
         };
         Body {
             deployment: self.deployment.to_string(),
             revision: self.revision,
             point_bytes: self.point_bytes,
             members: self.members.iter().map(member).collect(),
+            recoveries: self.recoveries.clone(),
         }
     }
 
@@ -278,6 +305,7 @@ impl Roster {
                 capacity_bytes: member.capacity_bytes,
                 place: member.place.parse().ok()?,
                 added: Timestamp::from_millis(member.added_ms),
+                missed_rebuild: member.missed_rebuild,
             })
         };
         Some(Self {
@@ -285,6 +313,7 @@ impl Roster {
             revision: body.revision,
             point_bytes: body.point_bytes.max(1),
             members: body.members.into_iter().map(member).collect::<Option<_>>()?,
+            recoveries: body.recoveries,
         })
     }
 }

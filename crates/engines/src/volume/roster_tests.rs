@@ -30,6 +30,19 @@ fn rosters_are_read_as_written() {
     assert_eq!((roster.belonging().count(), roster.voters().count(), roster.majority()), (2, 1, 2));
 }
 
+#[test]
+fn recoveries_are_stored_and_identify_a_branch() {
+    let recovered = |ids: &[u64]| Roster { recoveries: ids.to_vec(), ..roster(1) };
+    let (disk, mut valid) = (SimDisk::default(), recovered(&[1, u64::MAX]));
+    valid.members[2].missed_rebuild = true;
+    disk.create_dirs(Path::new(ROOT)).unwrap();
+    valid.write(&disk, Path::new(ROOT)).unwrap();
+    assert_eq!(Roster::read(&disk, Path::new(ROOT)).unwrap().as_ref(), Some(&valid));
+    let is_fork = |ids: &[u64]| valid.is_forked_by(&recovered(ids));
+    assert!(!is_fork(&[]) && !is_fork(&[1]) && !is_fork(&[1, u64::MAX]));
+    assert!(is_fork(&[2]) && is_fork(&[1, 2]) && is_fork(&[1, u64::MAX, 3]));
+}
+
 /// Interrupts the write at each operation, first by an error and then by a crash. The roster is the old one
 /// or the new one afterwards.
 #[test]

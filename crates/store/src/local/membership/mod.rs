@@ -22,6 +22,7 @@
 mod change;
 mod checks;
 mod error;
+mod history;
 mod labels;
 mod metadata;
 mod readmit;

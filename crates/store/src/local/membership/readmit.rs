@@ -10,8 +10,8 @@ use std::sync::Arc;
 use super::Membership;
 use super::MembershipError;
 use super::VolumeState;
+use super::history::check_history;
 use super::secrets::set_aside;
-use super::watch::NEWER_ROSTER;
 use super::watch::reopen;
 use crate::base::VolumeId;
 use crate::base::VolumeLabel;
@@ -19,10 +19,6 @@ use crate::local::VolumeMap;
 use crate::volume::Roster;
 use crate::volume::RosterMember;
 use crate::volume::VolumeIdentity;
-
-/// Reason why a volume cannot return after a rebuild of the metadata, which erases its path in the roster.
-const REBUILT: &str = "the metadata was rebuilt without this removed volume, so its files would be deleted as orphans. Empty the \
-                       directory if they are no longer needed";
 
 impl Membership {
     /// Returns the removed volume of this deployment that is in a directory.
@@ -43,14 +39,14 @@ impl Membership {
         let refused = |reason: String| MembershipError::Path { path: path.to_owned(), reason };
         let (id, mut roster) = (removed.volume, Roster::clone(members.roster()));
         self.check_path(members, path, None)?;
-        if removed.path.as_os_str().is_empty() {
-            return Err(refused(REBUILT.to_owned()));
-        }
-        let (volume, own_roster) =
-            reopen(Arc::clone(&self.disk), path, id, roster.deployment).map_err(refused)?;
-        if own_roster.is_some_and(|own| own.revision > *last_revision) {
-            return Err(refused(NEWER_ROSTER.to_owned()));
-        }
+        let (volume, _) = reopen(Arc::clone(&self.disk), path, id, roster.deployment).map_err(refused)?;
+        let own_roster = Roster::read(self.disk.as_ref(), path).map_err(|error| {
+            refused(format!(
+                "{error}. If no server has run on this disk since its removal, delete that file and try again"
+            ))
+        })?;
+        check_history(id, own_roster.as_ref(), &roster, *last_revision)
+            .map_err(|reason| refused(reason.to_string()))?;
         let now = self.clock.now();
         set_aside(&volume, now)
             .map_err(|error| refused(format!("its old metadata cannot be set aside: {error}")))?;

@@ -17,6 +17,7 @@ use crossbeam_channel::Receiver;
 use crossbeam_channel::RecvTimeoutError;
 
 use super::Membership;
+use super::history::check_history;
 use super::metadata::replica_place;
 use crate::base::DeploymentId;
 use crate::base::Timestamp;
@@ -37,10 +38,6 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// Longest time that a check waits for the volumes. Later results are ignored, and the next check starts
 /// again.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// Reason why a volume with a higher revision is not used.
-pub(super) const NEWER_ROSTER: &str =
-    "its roster is newer than that of this server: it was used without the others";
 
 /// Results of earlier checks.
 pub(super) struct VolumePresence {
@@ -182,9 +179,8 @@ impl Membership {
         volume: Volume,
         roster: Option<&Roster>,
     ) -> bool {
-        let revision = roster.map_or(0, |roster| roster.revision);
-        if revision > members.roster().revision {
-            return self.mark_absent(slot, NEWER_ROSTER.to_owned());
+        if let Err(reason) = check_history(slot.id(), roster, members.roster(), members.roster().revision) {
+            return self.mark_absent(slot, reason.to_string());
         }
         if let Ok(space) = volume.space() {
             slot.free_space().update(space);

@@ -1,0 +1,165 @@
+//! Volumes that return after a removal, or after a recovery of the metadata.
+
+use std::path::Path;
+use std::path::PathBuf;
+
+use holdall::sys::disk::Disk as _;
+use holdall::sys::disk::RealDisk;
+use holdall::sys::disk::replace_file;
+
+use super::command::wait_for;
+use crate::harness::process::Process;
+use crate::harness::process::argument;
+
+fn hide(path: &Path) {
+    RealDisk.rename(path, &path.with_extension("hidden")).unwrap();
+}
+
+fn show(path: &Path) {
+    RealDisk.rename(&path.with_extension("hidden"), path).unwrap();
+}
+
+/// Returns a stopped server whose third volume was replaced while it was absent, and the present path of that volume.
+fn after_a_replacement() -> (Process, PathBuf) {
+    let mut process = Process::start(3, &[]);
+    assert_eq!(process.s3().put("/bucket", "").status, 200);
+    assert_eq!(process.s3().put("/bucket/key", vec![7; 1 << 20]).status, 200);
+    process.stop();
+    let (place, old) = (process.volume(2), process.volume(9));
+    RealDisk.rename(&place, &old).unwrap();
+    process.resume(3, &[]).unwrap();
+    process.run_ok(&["volume", "replace", argument(&place), argument(&place), "--no-wait"]);
+    process.stop();
+    (process, old)
+}
+
+/// Starts the server, and returns the message with which `volume add` refuses a volume.
+fn refusal(process: &mut Process, old: &Path) -> Option<String> {
+    process.resume(3, &[]).unwrap();
+    let added = process.run(&["volume", "add", argument(old), "--no-wait"]);
+    (added.code != 0).then_some(added.err)
+}
+
+/// Makes `volume` the only voter while the other volumes are absent.
+fn adopt_alone(process: &Process, volume: &Path, others: &[PathBuf]) {
+    others.iter().for_each(|path| hide(path));
+    process.run_ok(&["metadata", "adopt", "--from", argument(volume), argument(volume), "--yes"]);
+    others.iter().for_each(|path| show(path));
+}
+
+#[test]
+fn a_replaced_volume_returns_also_after_the_others_have_adopted_a_replica() {
+    for is_adopted in [false, true] {
+        let (mut process, old) = after_a_replacement();
+        if is_adopted {
+            adopt_alone(&process, &process.volume(0), &[]);
+        }
+        assert_eq!(refusal(&mut process, &old), None);
+    }
+}
+
+#[test]
+fn a_replaced_volume_does_not_return_after_a_rebuild_even_if_that_was_killed() {
+    for failpoints in ["", "check::rebuild::before_voters=kill"] {
+        let (mut process, old) = after_a_replacement();
+        let first = process.volume(0);
+        let mut rebuild = process.command(&["metadata", "rebuild", argument(&first), "--force", "--yes"]);
+        let is_killed = cfg!(feature = "failpoints") && !failpoints.is_empty();
+        assert_eq!(
+            rebuild.env("HOLDALL_FAILPOINTS", failpoints).output().unwrap().status.success(),
+            !is_killed
+        );
+        assert!(refusal(&mut process, &old).unwrap().contains("was rebuilt"));
+    }
+}
+
+#[test]
+fn a_replaced_volume_does_not_return_after_its_own_replica_was_adopted() {
+    let (mut process, old) = after_a_replacement();
+    adopt_alone(&process, &old, &[0, 1, 2].map(|number| process.volume(number)));
+    assert!(refusal(&mut process, &old).unwrap().contains("adopted or rebuilt without the others"));
+}
+
+#[test]
+fn a_member_does_not_return_after_its_own_replica_was_adopted() {
+    let mut process = Process::start(3, &[]);
+    process.stop();
+    let [first, second, third] = [0, 1, 2].map(|number| process.volume(number));
+    adopt_alone(&process, &third, &[first, second]);
+    hide(&third);
+    process.resume(2, &[]).unwrap();
+    // The revision of the others overtakes that of the absent volume.
+    for number in [3, 4] {
+        process.run_ok(&["volume", "add", argument(&process.volume(number)), "--no-wait"]);
+    }
+    show(&third);
+    wait_for("the refusal", || {
+        process.run(&["status"]).out.contains("adopted or rebuilt without the others")
+    });
+    process.stop();
+    assert!(process.resume(3, &[]).unwrap_err().contains("choose a side"));
+    adopt_alone(&process, &process.volume(0), &[]);
+    process.resume(3, &[]).unwrap();
+}
+
+#[test]
+fn members_that_missed_a_rebuild_stay_out_until_a_side_is_chosen() {
+    let mut process = Process::start(3, &[]);
+    assert_eq!(process.s3().put("/bucket", "").status, 200);
+    assert_eq!(process.s3().put("/bucket/small", "only in the metadata").status, 200);
+    process.stop();
+    let [first, second, third] = [0, 1, 2].map(|number| process.volume(number));
+    [&second, &third].into_iter().for_each(|path| hide(path));
+    process.run_ok(&["metadata", "rebuild", argument(&first), "--force", "--yes"]);
+    process.resume(1, &[]).unwrap();
+    [&second, &third].into_iter().for_each(|path| show(path));
+    wait_for("the refusals", || process.run(&["status"]).out.matches("rebuilt without it").count() >= 2);
+    process.stop();
+    assert!(process.resume(3, &[]).unwrap_err().contains("choose a side"));
+    adopt_alone(&process, &second, &[]);
+    process.resume(3, &[]).unwrap();
+    assert_eq!(process.s3().get("/bucket/small").text(), "only in the metadata");
+}
+
+#[test]
+fn a_replaced_volume_with_an_unreadable_roster_returns_only_after_that_is_deleted() {
+    let (mut process, old) = after_a_replacement();
+    let roster = old.join("holdall-roster.json");
+    replace_file(&RealDisk, &roster, b"damaged").unwrap();
+    assert!(refusal(&mut process, &old).unwrap().contains("delete that file"));
+    RealDisk.remove(&roster).unwrap();
+    process.run_ok(&["volume", "add", argument(&old), "--no-wait"]);
+}
+
+#[test]
+fn no_command_trusts_a_removed_volume_that_was_used_on_its_own() {
+    let mut process = Process::start(3, &[]);
+    process.stop();
+    let [first, second, old, elsewhere] = [0, 1, 2, 9].map(|number| process.volume(number));
+    RealDisk.rename(&old, &elsewhere).unwrap();
+    process.resume(2, &[]).unwrap();
+    process.run_ok(&["volume", "remove", argument(&old), "--force"]);
+    process.stop();
+    RealDisk.rename(&elsewhere, &old).unwrap();
+    [&first, &second].into_iter().for_each(|path| hide(path));
+    for _ in 0..5 {
+        process.run_ok(&["metadata", "adopt", "--from", argument(&old), argument(&old), "--yes"]);
+    }
+    [&first, &second].into_iter().for_each(|path| show(path));
+
+    let (first, old) = (argument(&first), argument(&old));
+    for is_rebuilt in [false, true] {
+        if is_rebuilt {
+            process.run_ok(&["metadata", "rebuild", first, "--force", "--yes"]);
+        }
+        for command in [
+            &["check"][..],
+            &["metadata", "adopt", "--yes", "--from", first],
+            &["metadata", "rebuild", "--force", "--yes"],
+        ] {
+            let refused = process.run(&[command, &[old, first]].concat());
+            assert!(refused.code != 0 && refused.err.contains("in use since"), "{command:?}: {refused:?}");
+        }
+        assert!(process.resume(3, &[]).unwrap_err().contains("in use since"));
+    }
+}
