@@ -33,6 +33,7 @@ mod tally;
 pub mod vote;
 
 use crate::server::Error;
+use crate::server::plan::PlanError;
 use holdall_core::config::Config;
 use holdall_core::sys::disk::advice_on_hidden_files;
 use holdall_engines::volume::Volume;
@@ -74,10 +75,13 @@ pub trait ProgressReporter: Sync {
 /// Checks the volumes of the configuration.
 ///
 /// # Errors
-/// The check is impossible: a server is running, no volume is present, or no metadata replica can be read
-/// completely.
+/// The check is impossible: a server is running, no volume is present, the volumes have different histories, or no metadata
+/// replica can be read completely.
 pub fn run(config: &Config, options: Options, progress: &dyn ProgressReporter) -> Result<Report, Error> {
     let opened = open::open(&config.storage.volumes)?;
+    if let Some((_, path)) = opened.diverged.first() {
+        return Err(PlanError::OtherHistory { path: path.clone() }.into());
+    }
     let mut findings = Findings::new(options.examples_max);
     for path in &opened.absent {
         findings.add(FindingKind::VolumeAbsent, || path.display().to_string());

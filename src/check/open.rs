@@ -6,6 +6,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use crate::server::Error;
+use crate::server::diverged;
+use crate::server::diverged::PresentVolume;
 use crate::server::observe::absolute_path;
 use crate::server::ownership::check_user;
 use crate::server::ownership::would_spoil_lock;
@@ -18,6 +20,7 @@ use holdall_core::sys::disk::Disk;
 use holdall_core::sys::disk::FileLock;
 use holdall_core::sys::disk::RealDisk;
 use holdall_engines::volume::Roster;
+use holdall_engines::volume::RosterMember;
 use holdall_engines::volume::Volume;
 use holdall_engines::volume::VolumeErrorKind;
 use holdall_engines::volume::VolumeState;
@@ -35,8 +38,10 @@ pub(super) struct LockedDeployment {
     pub(super) replicas: Vec<PathBuf>,
     /// Indexes of the volumes that should have a metadata replica.
     pub(super) voters: Vec<usize>,
-    /// The newest roster. Deployments of the first release have none.
+    /// The newest roster, with the members of all branches. Deployments of the first release have none.
     pub(super) roster: Option<Roster>,
+    /// Members that are on another branch of the history.
+    pub(super) diverged: Vec<(VolumeId, PathBuf)>,
     _locks: Vec<FileLock>,
 }
 
@@ -169,7 +174,14 @@ impl VolumeSearch {
         let copies = volumes.iter().zip(&rosters).filter_map(|(volume, roster)| {
             Some(RosterCopy { path: volume.root(), volume: Some(volume.id()), roster: roster.as_ref()? })
         });
-        let roster = valid_roster::choose(&Vec::from_iter(copies))?.cloned();
+        let roster =
+            valid_roster::choose(&Vec::from_iter(copies))?.map(|valid| with_all_members(valid, &rosters));
+        let mut replicas = Vec::new();
+        for volume in &volumes {
+            replicas.extend(replica_of(disk.as_ref(), volume.root())?);
+        }
+        let diverged =
+            roster.iter().flat_map(|valid| find_diverged(valid, &volumes, &rosters, &replicas)).collect();
         let Some(deployment) = volumes.first().map(|volume| volume.deployment()) else {
             let given: Vec<String> = given.iter().map(|path| path.display().to_string()).collect();
             let given = given.join(", ");
@@ -190,13 +202,49 @@ impl VolumeSearch {
             .collect();
         let others: Vec<PathBuf> = missing.into_iter().filter(|path| !absent.contains(path)).collect();
         absent.extend(others);
-        let mut replicas = Vec::new();
-        for volume in &volumes {
-            replicas.extend(replica_of(disk.as_ref(), volume.root())?);
-        }
+        replicas.retain(|replica| volumes.iter().any(|volume| replica.parent() == Some(volume.root())));
         let voters = voters(&volumes, &replicas, roster.as_ref());
-        Ok(LockedDeployment { volumes, deployment, absent, removed, replicas, voters, roster, _locks: locks })
+        Ok(LockedDeployment {
+            volumes,
+            deployment,
+            absent,
+            removed,
+            replicas,
+            voters,
+            roster,
+            diverged,
+            _locks: locks,
+        })
     }
+}
+
+/// Returns the valid roster with the members that were added on other branches, so that a recovery locks none of them out.
+fn with_all_members(valid: &Roster, copies: &[Option<Roster>]) -> Roster {
+    let mut all = valid.clone();
+    let branches = copies.iter().flatten().filter(|copy| copy.recoveries != valid.recoveries);
+    for member in branches.flat_map(Roster::belonging) {
+        if all.member(member.volume).is_none() {
+            let is_place_taken = all.belonging().any(|other| other.place == member.place);
+            let place = if is_place_taken { member.volume } else { member.place };
+            all.members.push(RosterMember { metadata: false, place, ..member.clone() });
+        }
+    }
+    all
+}
+
+fn find_diverged(
+    valid: &Roster,
+    volumes: &[Arc<Volume>],
+    copies: &[Option<Roster>],
+    replicas: &[PathBuf],
+) -> Vec<(VolumeId, PathBuf)> {
+    let present = Vec::from_iter(volumes.iter().zip(copies).map(|(volume, copy)| PresentVolume {
+        id: volume.id(),
+        path: volume.root(),
+        roster: copy.as_ref(),
+        has_metadata: replicas.contains(&volume.root().join(METADATA)),
+    }));
+    diverged::members(valid, &present).map(|volume| (volume.id, volume.path.to_owned())).collect()
 }
 
 /// Returns the indexes of the volumes that should have metadata: those in the roster, else the one that has

@@ -20,6 +20,7 @@ pub(crate) mod banner;
 mod certificates;
 mod credentials;
 mod default_buckets;
+pub(crate) mod diverged;
 pub mod doctor;
 pub(crate) mod engines;
 mod erasure_check;

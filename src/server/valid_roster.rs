@@ -6,8 +6,6 @@
 use std::cmp::Reverse;
 use std::path::Path;
 
-use super::plan::DirectoryState;
-use super::plan::ObservedDirectory;
 use super::plan::PlanError;
 use holdall_core::base::VolumeId;
 use holdall_engines::volume::Roster;
@@ -43,20 +41,7 @@ pub(crate) fn choose<'a>(copies: &[RosterCopy<'a>]) -> Result<Option<&'a Roster>
             return Err(PlanError::Forked { path: forked.path.to_owned(), other: other.path.to_owned() });
         }
     }
-    // Of equal revisions, the one with fewer recoveries lets `check_members` see the fork in any order of the copies.
+    // Of equal revisions, the one with fewer recoveries lets `diverged` see the fork in any order of the copies.
     let rank = |roster: &&Roster| (roster.revision, Reverse(roster.recoveries.len()));
     Ok(copies.iter().map(|copy| copy.roster).max_by_key(rank))
-}
-
-/// Refuses a present member that is on another branch of the history than the `valid` roster. Only the start of a server needs this:
-/// the offline commands are the means to resolve it.
-pub(super) fn check_members(valid: &Roster, observed: &[ObservedDirectory]) -> Result<(), PlanError> {
-    for directory in observed {
-        let DirectoryState::Formatted { volume, .. } = directory.state else { continue };
-        let Some(member) = valid.member(volume).filter(|member| member.belongs()) else { continue };
-        if member.missed_rebuild || directory.roster.as_ref().is_some_and(|own| valid.is_forked_by(own)) {
-            return Err(PlanError::OtherHistory { path: directory.path.clone() });
-        }
-    }
-    Ok(())
 }

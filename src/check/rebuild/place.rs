@@ -116,14 +116,16 @@ pub(super) fn put_in_place(
 ) -> Result<Vec<(PathBuf, PathBuf)>, Error> {
     let votes = |volume: VolumeId| replicas.iter().any(|replica| replica.name == volume.to_string());
     let present = opened.present();
-    // The roster comes first: no interruption may leave the new metadata in use while a volume that was not read can return.
+    let mut may_rejoin = present.clone();
+    may_rejoin.retain(|volume| opened.diverged.iter().all(|(diverged, _)| diverged != volume));
+    // After an interruption, either metadata can be in use. Until the end, only the volumes that both know may join it.
     opened.change_roster(votes, |roster| {
         roster
             .members
             .iter_mut()
-            .for_each(|member| member.missed_rebuild = !present.contains(&member.volume));
-        record_recovery(roster, &present);
+            .for_each(|member| member.missed_rebuild = !may_rejoin.contains(&member.volume));
     })?;
+    failpoint!("check::rebuild::before_renames");
     for (from, to) in &plan.moved {
         rename(from, to)?;
     }
@@ -131,6 +133,9 @@ pub(super) fn put_in_place(
         rename(&replica.path, &replica.path.with_file_name(METADATA))?;
     }
     failpoint!("check::rebuild::before_voters");
-    opened.change_roster(votes, |roster| set_voters(roster, votes))?;
+    opened.change_roster(votes, |roster| {
+        record_recovery(roster, &present);
+        set_voters(roster, votes);
+    })?;
     Ok(plan.moved.clone())
 }

@@ -116,9 +116,39 @@ fn members_that_missed_a_rebuild_stay_out_until_a_side_is_chosen() {
     wait_for("the refusals", || process.run(&["status"]).out.matches("rebuilt without it").count() >= 2);
     process.stop();
     assert!(process.resume(3, &[]).unwrap_err().contains("choose a side"));
+    if cfg!(feature = "failpoints") {
+        let mut rebuild = process.command(&["metadata", "rebuild", argument(&first), "--force", "--yes"]);
+        let killed = rebuild.env("HOLDALL_FAILPOINTS", "check::rebuild::before_renames=kill").output();
+        assert!(!killed.unwrap().status.success());
+        assert!(process.resume(3, &[]).unwrap_err().contains("choose a side"));
+    }
     adopt_alone(&process, &second, &[]);
     process.resume(3, &[]).unwrap();
     assert_eq!(process.s3().get("/bucket/small").text(), "only in the metadata");
+}
+
+#[test]
+fn a_majority_that_has_continued_is_not_overwritten_and_keeps_its_new_volume() {
+    let mut process = Process::start(3, &[]);
+    process.stop();
+    let [first, second, third, added] = [0, 1, 2, 3].map(|number| process.volume(number));
+    hide(&third);
+    process.resume(2, &[]).unwrap();
+    process.run_ok(&["volume", "add", argument(&added), "--no-wait"]);
+    assert_eq!(process.s3().put("/bucket", "").status, 200);
+    assert_eq!(process.s3().put("/bucket/key", "later").status, 200);
+    process.stop();
+    show(&third);
+    // The adopted roster gets the highest revision.
+    for _ in 0..5 {
+        adopt_alone(&process, &third, &[first.clone(), second.clone(), added.clone()]);
+    }
+    assert!(process.resume(4, &[]).unwrap_err().contains("choose a side"));
+    let checked = process.run(&["check", argument(&first)]);
+    assert!(checked.code != 0 && checked.err.contains("choose a side"), "{checked:?}");
+    adopt_alone(&process, &first, &[]);
+    process.resume(4, &[]).unwrap();
+    assert_eq!(process.s3().get("/bucket/key").text(), "later");
 }
 
 #[test]
