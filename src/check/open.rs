@@ -51,6 +51,26 @@ impl LockedDeployment {
         self.volumes.iter().map(|volume| volume.id()).collect()
     }
 
+    /// Records which members are diverged, before a recovery changes the evidence for that. If it is interrupted, a server still refuses
+    /// them. With `absent_too`, this includes all that are not present.
+    pub(super) fn record_diverged(
+        &mut self,
+        required: impl Fn(VolumeId) -> bool,
+        absent_too: bool,
+    ) -> Result<(), Error> {
+        let (present, diverged) =
+            (self.present(), Vec::from_iter(self.diverged.iter().map(|(volume, _)| *volume)));
+        if diverged.is_empty() && !absent_too {
+            return Ok(());
+        }
+        self.change_roster(required, |roster| {
+            for member in &mut roster.members {
+                member.diverged |=
+                    diverged.contains(&member.volume) || (absent_too && !present.contains(&member.volume));
+            }
+        })
+    }
+
     /// Changes the roster, and writes it to all volumes. Only the `required` ones must accept it, because a server writes the other copies at its
     /// start. Deployments without a roster have only one replica, and need no change.
     pub(super) fn change_roster(
@@ -174,14 +194,14 @@ impl VolumeSearch {
         let copies = volumes.iter().zip(&rosters).filter_map(|(volume, roster)| {
             Some(RosterCopy { path: volume.root(), volume: Some(volume.id()), roster: roster.as_ref()? })
         });
-        let roster =
-            valid_roster::choose(&Vec::from_iter(copies))?.map(|valid| with_all_members(valid, &rosters));
+        let valid = valid_roster::choose(&Vec::from_iter(copies))?;
+        let roster = valid.map(|valid| with_all_members(valid, &rosters));
         let mut replicas = Vec::new();
         for volume in &volumes {
             replicas.extend(replica_of(disk.as_ref(), volume.root())?);
         }
         let diverged =
-            roster.iter().flat_map(|valid| find_diverged(valid, &volumes, &rosters, &replicas)).collect();
+            valid.iter().flat_map(|valid| find_diverged(valid, &volumes, &rosters, &replicas)).collect();
         let Some(deployment) = volumes.first().map(|volume| volume.deployment()) else {
             let given: Vec<String> = given.iter().map(|path| path.display().to_string()).collect();
             let given = given.join(", ");

@@ -22,6 +22,7 @@ use holdall_core::sys::disk::Disk as _;
 use holdall_core::sys::disk::RealDisk;
 use holdall_core::sys::entropy::Entropy as _;
 use holdall_core::sys::entropy::SystemEntropy;
+use holdall_core::sys::failpoint::failpoint;
 use holdall_engines::volume::Roster;
 use holdall_store::store::METADATA;
 
@@ -62,10 +63,12 @@ pub fn plan(config: &Config, volume: &str) -> Result<SoleVoter, Error> {
 pub fn run(config: &Config, volume: &str) -> Result<SoleVoter, Error> {
     let mut opened = open::open_for_change(&config.storage.volumes)?;
     let (sole, id) = inspect(config, &opened, volume)?;
+    let (votes, present) = (|volume| volume == id, opened.present());
+    opened.record_diverged(votes, false)?;
     for (from, to) in &sole.moved {
         rename(from, to)?;
+        failpoint!("check::adopt::after_rename");
     }
-    let (votes, present) = (|volume| volume == id, opened.present());
     opened.change_roster(votes, |roster| {
         record_recovery(roster, &present);
         set_voters(roster, votes);
@@ -107,7 +110,7 @@ pub(super) fn record_recovery(roster: &mut Roster, present: &[VolumeId]) {
     SystemEntropy.fill(&mut random);
     roster.recoveries.push(u64::from_le_bytes(random));
     for member in &mut roster.members {
-        member.missed_rebuild &= !present.contains(&member.volume);
+        member.diverged &= !present.contains(&member.volume);
     }
 }
 

@@ -23,10 +23,13 @@ pub(crate) fn members<'a>(
     present: &'a [PresentVolume<'a>],
 ) -> impl Iterator<Item = &'a PresentVolume<'a>> {
     present.iter().filter(|volume| {
-        let Some(member) = valid.member(volume.id).filter(|member| member.belongs()) else { return false };
+        let Some(member) = valid.member(volume.id) else {
+            // It was added on another branch.
+            return volume.roster.is_some_and(|own| own.recoveries != valid.recoveries);
+        };
         let is_other_branch =
             |own: &Roster| valid.is_forked_by(own) || (own.is_forked_by(valid) && has_majority(own, present));
-        member.missed_rebuild || volume.roster.is_some_and(is_other_branch)
+        member.belongs() && (member.diverged || volume.roster.is_some_and(is_other_branch))
     })
 }
 

@@ -116,15 +116,7 @@ pub(super) fn put_in_place(
 ) -> Result<Vec<(PathBuf, PathBuf)>, Error> {
     let votes = |volume: VolumeId| replicas.iter().any(|replica| replica.name == volume.to_string());
     let present = opened.present();
-    let mut may_rejoin = present.clone();
-    may_rejoin.retain(|volume| opened.diverged.iter().all(|(diverged, _)| diverged != volume));
-    // After an interruption, either metadata can be in use. Until the end, only the volumes that both know may join it.
-    opened.change_roster(votes, |roster| {
-        roster
-            .members
-            .iter_mut()
-            .for_each(|member| member.missed_rebuild = !may_rejoin.contains(&member.volume));
-    })?;
+    opened.record_diverged(votes, true)?;
     failpoint!("check::rebuild::before_renames");
     for (from, to) in &plan.moved {
         rename(from, to)?;

@@ -5,7 +5,9 @@ use std::path::PathBuf;
 
 use holdall::sys::disk::Disk as _;
 use holdall::sys::disk::RealDisk;
+use holdall::sys::disk::read_file;
 use holdall::sys::disk::replace_file;
+use serde_json::Value;
 
 use super::command::wait_for;
 use crate::harness::process::Process;
@@ -48,14 +50,9 @@ fn adopt_alone(process: &Process, volume: &Path, others: &[PathBuf]) {
 }
 
 #[test]
-fn a_replaced_volume_returns_also_after_the_others_have_adopted_a_replica() {
-    for is_adopted in [false, true] {
-        let (mut process, old) = after_a_replacement();
-        if is_adopted {
-            adopt_alone(&process, &process.volume(0), &[]);
-        }
-        assert_eq!(refusal(&mut process, &old), None);
-    }
+fn a_replaced_volume_returns() {
+    let (mut process, old) = after_a_replacement();
+    assert_eq!(refusal(&mut process, &old), None);
 }
 
 #[test]
@@ -146,19 +143,45 @@ fn a_majority_that_has_continued_is_not_overwritten_and_keeps_its_new_volume() {
     assert!(process.resume(4, &[]).unwrap_err().contains("choose a side"));
     let checked = process.run(&["check", argument(&first)]);
     assert!(checked.code != 0 && checked.err.contains("choose a side"), "{checked:?}");
+    if cfg!(feature = "failpoints") {
+        let mut adopt =
+            process.command(&["metadata", "adopt", "--from", argument(&first), argument(&first), "--yes"]);
+        assert!(
+            !adopt
+                .env("HOLDALL_FAILPOINTS", "check::adopt::after_rename=kill")
+                .output()
+                .unwrap()
+                .status
+                .success()
+        );
+        assert!(process.resume(4, &[]).unwrap_err().contains("choose a side"));
+    }
     adopt_alone(&process, &first, &[]);
     process.resume(4, &[]).unwrap();
     assert_eq!(process.s3().get("/bucket/key").text(), "later");
 }
 
 #[test]
-fn a_replaced_volume_with_an_unreadable_roster_returns_only_after_that_is_deleted() {
-    let (mut process, old) = after_a_replacement();
-    let roster = old.join("holdall-roster.json");
-    replace_file(&RealDisk, &roster, b"damaged").unwrap();
-    assert!(refusal(&mut process, &old).unwrap().contains("delete that file"));
-    RealDisk.remove(&roster).unwrap();
-    process.run_ok(&["volume", "add", argument(&old), "--no-wait"]);
+fn a_replaced_volume_of_unknown_history_returns_only_after_its_roster_is_deleted() {
+    for doubt in ["is unreadable", "was adopted without it", "recorded no recoveries"] {
+        let (mut process, old) = after_a_replacement();
+        let (roster, identity) = (old.join("holdall-roster.json"), old.join("holdall-volume.json"));
+        match doubt {
+            "is unreadable" => replace_file(&RealDisk, &roster, b"damaged").unwrap(),
+            "was adopted without it" => adopt_alone(&process, &process.volume(0), &[]),
+            _ => {
+                let mut document: Value =
+                    serde_json::from_slice(&read_file(&RealDisk, &identity).unwrap()).unwrap();
+                document["format"] = 1.into();
+                replace_file(&RealDisk, &identity, document.to_string().as_bytes()).unwrap();
+            }
+        }
+        assert!(refusal(&mut process, &old).unwrap().contains(doubt), "{doubt}");
+        let add = ["volume", "add", argument(&old), "--no-wait"];
+        assert!(process.run(&add).err.contains(doubt), "a refusal must not change the volume");
+        RealDisk.remove(&roster).unwrap();
+        process.run_ok(&add);
+    }
 }
 
 #[test]

@@ -126,7 +126,7 @@ impl Roster {
             let known = stored.as_ref().and_then(|stored| stored.member(member.volume));
             super::RosterMember {
                 label: known.and_then(|known| known.label),
-                missed_rebuild: known.is_some_and(|known| known.missed_rebuild),
+                diverged: known.is_some_and(|known| known.diverged),
                 ..member.internal()
             }
         };

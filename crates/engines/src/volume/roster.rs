@@ -86,8 +86,8 @@ pub struct RosterMember {
     pub added: Timestamp,
     /// Role and class. `None` if the roster never had them.
     pub label: Option<VolumeLabel>,
-    /// `true` if the metadata was rebuilt without this volume, so that the sweep would delete files that exist only there.
-    pub missed_rebuild: bool,
+    /// `true` if the metadata may not know the files of this volume, so that the sweep would delete them. A rebuild without it sets this.
+    pub diverged: bool,
 }
 
 impl RosterMember {
@@ -103,7 +103,7 @@ impl RosterMember {
             place: volume,
             added,
             label: None,
-            missed_rebuild: false,
+            diverged: false,
         }
     }
 
@@ -173,7 +173,7 @@ struct MemberBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     class: Option<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    missed_rebuild: bool,
+    diverged: bool,
 }
 
 impl MemberBody {
@@ -283,7 +283,7 @@ impl Roster {
             added_ms: member.added.as_millis(),
             role: member.label.map(|label| label.role.name().to_owned()),
             class: member.class().map(|class| class.name().to_owned()),
-            missed_rebuild: member.missed_rebuild,
+            diverged: member.diverged,
         };
         Body {
             deployment: self.deployment.to_string(),
@@ -305,7 +305,7 @@ impl Roster {
                 capacity_bytes: member.capacity_bytes,
                 place: member.place.parse().ok()?,
                 added: Timestamp::from_millis(member.added_ms),
-                missed_rebuild: member.missed_rebuild,
+                diverged: member.diverged,
             })
         };
         Some(Self {

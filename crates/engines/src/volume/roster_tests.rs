@@ -34,7 +34,7 @@ fn rosters_are_read_as_written() {
 fn recoveries_are_stored_and_identify_a_branch() {
     let recovered = |ids: &[u64]| Roster { recoveries: ids.to_vec(), ..roster(1) };
     let (disk, mut valid) = (SimDisk::default(), recovered(&[1, u64::MAX]));
-    valid.members[2].missed_rebuild = true;
+    valid.members[2].diverged = true;
     disk.create_dirs(Path::new(ROOT)).unwrap();
     valid.write(&disk, Path::new(ROOT)).unwrap();
     assert_eq!(Roster::read(&disk, Path::new(ROOT)).unwrap().as_ref(), Some(&valid));

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use super::Membership;
 use super::MembershipError;
 use super::VolumeState;
-use super::history::check_history;
+use super::history::check_history_of_removed;
 use super::secrets::set_aside;
 use super::watch::reopen;
 use crate::base::VolumeId;
@@ -39,14 +39,9 @@ impl Membership {
         let refused = |reason: String| MembershipError::Path { path: path.to_owned(), reason };
         let (id, mut roster) = (removed.volume, Roster::clone(members.roster()));
         self.check_path(members, path, None)?;
-        let (volume, _) = reopen(Arc::clone(&self.disk), path, id, roster.deployment).map_err(refused)?;
-        let own_roster = Roster::read(self.disk.as_ref(), path).map_err(|error| {
-            refused(format!(
-                "{error}. If no server has run on this disk since its removal, delete that file and try again"
-            ))
-        })?;
-        check_history(id, own_roster.as_ref(), &roster, *last_revision)
+        check_history_of_removed(self.disk.as_ref(), path, id, &roster, *last_revision)
             .map_err(|reason| refused(reason.to_string()))?;
+        let (volume, _) = reopen(Arc::clone(&self.disk), path, id, roster.deployment).map_err(refused)?;
         let now = self.clock.now();
         set_aside(&volume, now)
             .map_err(|error| refused(format!("its old metadata cannot be set aside: {error}")))?;
