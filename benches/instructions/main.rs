@@ -43,10 +43,18 @@ fn main() {
         (0..WARM_UP_RUNS).for_each(|_| prepare()());
         for _ in 0..MEASURED_RUNS {
             let run = prepare();
+            use_up_last_blocks();
             // The numbers of callgrind have the same order.
             println!("{name}");
             measured(run);
         }
+    }
+}
+
+/// Takes one small block of each size for good. If a page of the allocator has only one free block, every run meets the slow path.
+fn use_up_last_blocks() {
+    for bytes in (8..=1024).step_by(8) {
+        std::hint::black_box(vec![0_u8; bytes].leak());
     }
 }
 
