@@ -114,9 +114,11 @@ async fn add_data(
     survey: &mut Survey,
     is_shared: bool,
 ) -> Result<Option<ProtectionReport>, AdminError> {
-    let (mut protection, mut unexpected_shards) = (None, 0);
+    let (mut protection, mut unexpected_shards, mut running_scrub) = (None, 0, None);
     status.redundancy = match state.store.upgrade().filter(|_| !is_shared) {
         Some(store) => {
+            // A scrub that ends moves its findings to the last result. Read in the other order, they could be in neither.
+            running_scrub = health::running_scrub(store.maintenance().scrub_damage());
             let redundancy = store.maintenance().redundancy().await?;
             let report = ProtectionReport::of(&store, &redundancy).await?;
             let refusal = store.health().write_refusal();
@@ -144,13 +146,7 @@ async fn add_data(
         false => (redundancy.last_census.as_ref(), health::blob_problems(redundancy, weaker_blobs, jobs)),
     };
     survey.report(ComponentKind::Data, "", Evidence::of_date(counted.map(String::as_str), false), problems);
-    if let Some(store) = state.store.upgrade().filter(|_| !is_shared) {
-        survey.add_problems(
-            ComponentKind::Data,
-            "",
-            health::running_scrub(store.maintenance().scrub_damage()),
-        );
-    }
+    survey.add_problems(ComponentKind::Data, "", running_scrub);
     for volume in volumes.iter().filter(|_| !is_shared) {
         let evidence = if volume.health == "suspect" { Evidence::Missing(None) } else { Evidence::Examined };
         survey.report(ComponentKind::Volume, &volume.path, evidence, health::volume_problems(volume));

@@ -162,16 +162,16 @@ impl<'a> BlobMaintenance<'a> {
         *self.store.inspection.last_scrub.write() = Some(summary);
     }
 
-    /// Returns the number of corrupt copies and shards that the running scrub has found.
+    /// Returns the number of corrupt copies and shards that the running scrub has found. It is reset after [`Self::last_scrub`] has them.
     #[doc(hidden)]
     pub fn scrub_damage(self) -> u64 {
-        self.store.inspection.scrub_damage.load(Ordering::Relaxed)
+        self.store.inspection.scrub_damage.load(Ordering::Acquire)
     }
 
     /// Sets the result of [`Self::scrub_damage`].
     #[doc(hidden)]
     pub fn set_scrub_damage(self, corrupt: u64) {
-        self.store.inspection.scrub_damage.store(corrupt, Ordering::Relaxed);
+        self.store.inspection.scrub_damage.store(corrupt, Ordering::Release);
     }
 
     fn update_metrics(self, redundancy: &Redundancy) {
