@@ -96,6 +96,10 @@ impl Database {
         self.meta.bind(deployment).map_err(|error| Error::Other(error.to_string()))?;
         let (complete, incomplete) = self.meta.wait_for_replicas();
         drop(self.meta);
+        if complete.is_empty() {
+            let advice = "check the disks, and run the command again. The old metadata is unchanged";
+            return Err(Error::Other(format!("no replica of the new metadata is complete; {advice}")));
+        }
         for ReplicaStatus { path, role, .. } in incomplete {
             let reason =
                 if let Role::Failed { reason } = role { reason } else { "it makes no progress".to_owned() };
