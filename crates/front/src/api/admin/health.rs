@@ -17,12 +17,13 @@ use crate::s3::date;
 const SCRUB_AGAIN: &str = "run `holdall job start scrub` after the repair to check again";
 
 /// Jobs whose pause is a problem in itself, each with its consequence. The pause of other jobs shows as a queue or a delay.
-const VITAL_JOBS: [(&str, &str); 7] = [
+const VITAL_JOBS: [(&str, &str); 8] = [
     ("acme", "certificates are not renewed"),
     ("certificates", "new certificates are not loaded, and nothing warns before one expires"),
     ("vault", "the token for Vault is not renewed"),
     ("directory", "people who leave the directory or the identity provider keep their access"),
     ("mail", "no mail is sent"),
+    ("upgrade", "a failed upgrade of the data is neither repeated nor reported"),
     ("read-protection", "long downloads can lose their parts"),
     ("health", "the metrics and alerts about the health are outdated"),
 ];
