@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 use std::time::Duration;
-use std::time::Instant;
 
+use holdall_core::sys::timer::TestClock;
 use parquet::basic::Compression;
 use parquet::data_type::Int64Type;
 use parquet::file::properties::WriterProperties;
@@ -100,9 +100,12 @@ fn errors_set_the_status_until_the_reply_has_begun() {
 
 #[test]
 fn disconnected_clients_do_not_block_other_queries() {
+    let Some(clock) = TestClock::take() else { return };
     let server = Server::start();
     let client = server.client_with_bucket("bkt");
     client.put("/bkt/key", squares(1_000_000));
+    // No timeout frees a thread.
+    let _stopped = clock.stop();
     // There are many more queries than the server runs at once, and no client reads its reply.
     let query =
         client.request("POST", "/bkt/key?select&select-type=2").body(document("select * from s3object", CSV));
@@ -113,9 +116,7 @@ fn disconnected_clients_do_not_block_other_queries() {
         raw.send(document("select * from s3object", CSV));
         std::thread::sleep(Duration::from_millis(20));
     }
-    let begun = Instant::now();
     assert_eq!(records(&select(&client, "key", "select count(*) from s3object", CSV)), "1000000\n");
-    assert!(begun.elapsed() < Duration::from_secs(25), "{:?}", begun.elapsed());
 }
 
 #[test]

@@ -5,3 +5,4 @@ pub mod process;
 pub mod raw;
 pub mod relay;
 pub mod server;
+pub mod stopped_time;

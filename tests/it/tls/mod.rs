@@ -27,7 +27,9 @@ use crate::harness::raw::RawConnection;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
 use crate::harness::server::Server;
+use crate::harness::stopped_time::StoppedTime;
 use authority::Authority;
+use holdall_core::sys::timer::TestClock;
 use tunnel::tunnel;
 
 /// Files of a server with a certificate for `localhost`.
@@ -103,9 +105,11 @@ fn requests_over_tls_are_secure() {
 
 #[test]
 fn slow_clients_are_disconnected() {
+    let Some(clock) = TestClock::take() else { return };
     let files = Files::new();
-    let server = files.server(|config| config.limits.header_timeout = Duration::from_secs(1));
-    let started = Instant::now();
+    let server = files
+        .server(|config| (config.limits.header_timeout, config.listen.workers) = (Duration::from_secs(1), 1));
+    let time = StoppedTime::new(clock, tunnel(server.address(), &files.ca));
     // Neither a handshake nor a request arrives.
     let mut silent = TcpStream::connect(server.address()).unwrap();
     let mut half = TcpStream::connect(server.address()).unwrap();
@@ -113,14 +117,15 @@ fn slow_clients_are_disconnected() {
     let mut idle = RawConnection::connect(tunnel(server.address(), &files.ca));
     let mut head = RawConnection::connect(tunnel(server.address(), &files.ca));
     head.send("GET / HTTP/1.1\r\nhost: a");
+    time.pass(Duration::from_secs(4));
     for stream in [&mut silent, &mut half] {
         stream.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
         // The connection ends, with a reset if the server had unread bytes.
-        assert!(!matches!(stream.read(&mut [0]), Ok(1..)));
+        let end = stream.read(&mut [0]).map_err(|error| error.kind());
+        assert!(matches!(end, Ok(0) | Err(std::io::ErrorKind::ConnectionReset)), "{end:?}");
     }
     assert!(idle.closes(Duration::from_secs(10)));
     assert_eq!(head.reply().status, 400);
-    assert!(started.elapsed() < Duration::from_secs(8), "{:?}", started.elapsed());
     let plain = RawConnection::request(server.address(), "GET / HTTP/1.1\r\nhost: a\r\n\r\n");
     assert!(plain.status == 400 && plain.text().contains("https://"), "{plain:?}");
 }

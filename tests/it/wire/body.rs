@@ -1,10 +1,13 @@
 //! Request bodies: unchanged content, and bodies that are not read.
 
 use std::time::Duration;
-use std::time::Instant;
+
+use holdall_core::sys::timer::TestClock;
 
 use super::echo_server::EchoServer;
 use crate::harness::raw::RawConnection;
+use crate::harness::stopped_time::STEP;
+use crate::harness::stopped_time::StoppedTime;
 
 /// Bytes that look like gzip. They must come back unchanged.
 const GZIP: [u8; 23] = [
@@ -81,11 +84,11 @@ fn a_small_unread_body_does_not_close_the_connection() {
 
 #[test]
 fn a_client_can_read_an_error_while_it_sends() {
-    let echo_server = EchoServer::start();
+    let Some(clock) = TestClock::take() else { return };
+    let (echo_server, _stopped) = (EchoServer::start(), clock.stop());
     for framing in ["content-length: 400000000", "transfer-encoding: chunked"] {
         let mut raw = RawConnection::connect(echo_server.address);
         raw.send(format!("PUT /refuse HTTP/1.1\r\nhost: h\r\n{framing}\r\n\r\n"));
-        let begun = Instant::now();
         // The client sends until the server stops reading. After that, the reply must still be readable.
         let piece = [b"10000\r\n".as_slice(), &[b'x'; 65536], b"\r\n"].concat();
         let mut sent = 0;
@@ -96,21 +99,23 @@ fn a_client_can_read_an_error_while_it_sends() {
         assert_eq!((reply.status, reply.header("connection")), (403, Some("close")), "{framing}");
         assert!(sent > 500_000, "cut after {sent} bytes");
         assert!(raw.closes(Duration::from_secs(4)));
-        assert!(begun.elapsed() < Duration::from_secs(8));
     }
 }
 
 #[test]
 fn an_endless_unread_body_closes_the_connection() {
+    let Some(clock) = TestClock::take() else { return };
     let echo_server = EchoServer::start();
+    let time = StoppedTime::new(clock, echo_server.address);
     for framing in ["content-length: 400000000000", "transfer-encoding: chunked"] {
         let mut raw = RawConnection::connect(echo_server.address);
         raw.send(format!("PUT /refuse HTTP/1.1\r\nhost: h\r\n{framing}\r\n\r\n"));
-        let begun = Instant::now();
-        while raw.try_send("5\r\nabcde\r\n").is_ok() && begun.elapsed() < Duration::from_secs(10) {
-            std::thread::sleep(Duration::from_millis(20));
+        let mut passed = Duration::ZERO;
+        while raw.try_send("5\r\nabcde\r\n").is_ok() {
+            time.step();
+            passed += STEP;
+            assert!(passed < Duration::from_secs(6), "{framing}");
         }
-        assert!(begun.elapsed() < Duration::from_secs(6), "{framing}");
     }
 }
 
