@@ -1,6 +1,8 @@
 //! Brings data of earlier formats to the present one, at the first start. Each step can be repeated, and the last one marks
 //! the upgrade as complete.
 
+use futures_util::TryFutureExt as _;
+
 use super::Error;
 use super::Service;
 use super::bucket::configured;
@@ -20,18 +22,14 @@ impl Service {
     /// Adds the rows that earlier formats lack.
     #[doc(hidden)]
     pub async fn upgrade(&self) -> Result<(), Error> {
-        self.upgrade_to_format_4().await?;
-        self.upgrade_files().await?;
-        self.upgrade_to_format_14().await
-    }
-
-    async fn upgrade_to_format_14(&self) -> Result<(), Error> {
+        let earlier = self.upgrade_to_format_4().and_then(|()| self.upgrade_files()).await;
         let sites = self.store.sites();
         if !sites.needs_format_14().await? {
-            return Ok(());
+            return earlier;
         }
+        // The name of a share that ends before this step could go to another owner, so no failure of another step may delay it.
+        earlier.and(self.record_place_names().await)?;
         self.iam.index_claims().await?;
-        self.record_place_names().await?;
         sites.upgrade_to_format_14().await?;
         Ok(sites.finish_format_14().await?)
     }
