@@ -5,6 +5,7 @@ import json
 import pathlib
 import re
 import shutil
+import subprocess
 
 import checks
 from checks import equal
@@ -450,6 +451,24 @@ def restore_before_failover(_: None) -> None:
         second.type(f"holdall site promote; holdall site add {first.admin_url}")
         second.await_standby()
         true("the other site took over" in first.type("holdall site promote; holdall restore --list --json"), "the end of the restore")
+
+
+@check("a disk that has become read-only prevents no recovery of the metadata")
+def read_only_disk(_: None) -> None:
+    with scratch() as (folder, ends):
+        place = Place(folder / "place", ends)
+        record = started(place)
+        record.put("file", 500_000)
+        place.server.stop()
+        writable, failed = place.volumes
+        if subprocess.run(["mount", "--bind", "-o", "ro", failed, failed], capture_output=True, check=False).returncode:
+            raise checks.Skipped("needs the permission to mount")
+        ends.callback(lambda: subprocess.run(["umount", "--lazy", failed], check=True))
+        for recovery in f"adopt --from {writable}", "rebuild --force":
+            place.type(f"holdall metadata {recovery} --yes $VOLUMES")
+            place.server.start()
+            equal(len(ask(place.client(), "GET", "/photos/file")[1]), 500_000, f"the length after {recovery}")
+            place.server.stop()
 
 
 if __name__ == "__main__":

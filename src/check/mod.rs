@@ -33,7 +33,7 @@ mod tally;
 pub mod vote;
 
 use crate::server::Error;
-use crate::server::plan::PlanError;
+use crate::server::plan_error::PlanError;
 use holdall_core::config::Config;
 use holdall_core::sys::disk::advice_on_hidden_files;
 use holdall_engines::volume::Volume;

@@ -5,20 +5,23 @@ use std::path::Path;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use super::vote::record_recovery;
 use crate::server::Error;
-use crate::server::diverged;
-use crate::server::diverged::PresentVolume;
+use crate::server::diverged::is_diverged;
 use crate::server::observe::absolute_path;
 use crate::server::ownership::check_user;
 use crate::server::ownership::would_spoil_lock;
-use crate::server::plan::PlanError;
+use crate::server::plan_error::PlanError;
 use crate::server::valid_roster;
 use crate::server::valid_roster::RosterCopy;
 use holdall_core::base::DeploymentId;
 use holdall_core::base::VolumeId;
+use holdall_core::sys::clock::Clock as _;
+use holdall_core::sys::clock::SystemClock;
 use holdall_core::sys::disk::Disk;
 use holdall_core::sys::disk::FileLock;
 use holdall_core::sys::disk::RealDisk;
+use holdall_core::sys::disk::check_writable;
 use holdall_engines::volume::Roster;
 use holdall_engines::volume::RosterMember;
 use holdall_engines::volume::Volume;
@@ -51,43 +54,70 @@ impl LockedDeployment {
         self.volumes.iter().map(|volume| volume.id()).collect()
     }
 
-    /// Records which members are diverged, before a recovery changes the evidence for that. If it is interrupted, a server still refuses
-    /// them. With `absent_too`, this includes all that are not present.
-    pub(super) fn record_diverged(
-        &mut self,
-        required: impl Fn(VolumeId) -> bool,
-        absent_too: bool,
-    ) -> Result<(), Error> {
-        let (present, diverged) =
-            (self.present(), Vec::from_iter(self.diverged.iter().map(|(volume, _)| *volume)));
-        if diverged.is_empty() && !absent_too {
-            return Ok(());
-        }
-        self.change_roster(required, |roster| {
-            for member in &mut roster.members {
-                member.diverged |=
-                    diverged.contains(&member.volume) || (absent_too && !present.contains(&member.volume));
-            }
+    /// Records which members are diverged or absent, before a recovery changes the evidence for that. If it is interrupted, a server still
+    /// refuses them.
+    pub(super) fn record_diverged(&mut self, votes: impl Fn(VolumeId) -> bool) -> Result<(), Error> {
+        let current = Vec::from_iter(self.present().into_iter().filter(|volume| !self.is_diverged(*volume)));
+        self.change_roster(votes, |roster| {
+            roster.members.iter_mut().for_each(|member| member.diverged |= !current.contains(&member.volume));
         })
     }
 
-    /// Changes the roster, and writes it to all volumes. Only the `required` ones must accept it, because a server writes the other copies at its
-    /// start. Deployments without a roster have only one replica, and need no change.
+    /// Returns a roster of the present volumes, if none has one.
+    fn new_roster(&self, votes: impl Fn(VolumeId) -> bool) -> Result<Roster, Error> {
+        let member = |volume: &Arc<Volume>| {
+            let (path, size) = (volume.root().to_owned(), volume.space()?.total_bytes);
+            Ok(RosterMember {
+                metadata: votes(volume.id()),
+                ..RosterMember::new(volume.id(), path, size, SystemClock.now())
+            })
+        };
+        let mut roster =
+            Roster::forming(self.deployment, self.volumes.iter().map(member).collect::<Result<_, Error>>()?);
+        // From its first revision on, the absent volumes must see another branch in it.
+        record_recovery(&mut roster, &[]);
+        Ok(roster)
+    }
+
+    fn is_diverged(&self, volume: VolumeId) -> bool {
+        self.diverged.iter().any(|(diverged, _)| *diverged == volume)
+    }
+
+    /// Changes the roster, and writes it to all volumes. The voters and the diverged volumes must accept it; a server writes the other
+    /// copies at its start.
     pub(super) fn change_roster(
         &mut self,
-        required: impl Fn(VolumeId) -> bool,
+        votes: impl Fn(VolumeId) -> bool,
         change: impl FnOnce(&mut Roster),
     ) -> Result<(), Error> {
-        let Some(roster) = &mut self.roster else { return Ok(()) };
-        change(roster);
+        let mut roster = self.roster.clone().map_or_else(|| self.new_roster(&votes), Ok)?;
+        change(&mut roster);
         roster.revision += 1;
         for volume in &self.volumes {
-            let stored = volume.store_roster(roster);
-            if required(volume.id()) {
+            let stored = volume.store_roster(&roster);
+            if votes(volume.id()) || self.is_diverged(volume.id()) {
                 stored?;
             }
         }
+        self.roster = Some(roster);
         Ok(())
+    }
+
+    /// Returns the replicas that a recovery can move aside. One on a read-only disk stays where it is, and loses its vote.
+    pub(super) fn movable_replicas(&self) -> impl Iterator<Item = &PathBuf> {
+        self.replicas.iter().filter(|replica| !replica.parent().is_some_and(is_read_only))
+    }
+
+    /// Returns the volumes that get the replicas of a rebuild: the voters, or else any other that can be written.
+    pub(super) fn writable_voters(&self) -> Vec<&Arc<Volume>> {
+        let is_writable = |volume: &&Arc<Volume>| !is_read_only(volume.root());
+        let voters = || self.voters.iter().filter_map(|number| self.volumes.get(*number));
+        match Vec::from_iter(voters().filter(is_writable)) {
+            none if none.is_empty() => {
+                Vec::from_iter(self.volumes.iter().find(is_writable).or_else(|| voters().next()))
+            }
+            writable => writable,
+        }
     }
 
     /// Returns the paths where the roster requires a metadata replica and there is none.
@@ -119,6 +149,10 @@ impl LockedDeployment {
             |roster: &Roster| roster.belonging().filter(|member| member.state == VolumeState::Active).count();
         replicas.min(self.roster.as_ref().map_or(all, takes_copies)).max(1)
     }
+}
+
+fn is_read_only(root: &Path) -> bool {
+    check_writable(root).is_err_and(|error| error.kind() == io::ErrorKind::ReadOnlyFilesystem)
 }
 
 /// Volumes found so far.
@@ -200,8 +234,7 @@ impl VolumeSearch {
         for volume in &volumes {
             replicas.extend(replica_of(disk.as_ref(), volume.root())?);
         }
-        let diverged =
-            valid.iter().flat_map(|valid| find_diverged(valid, &volumes, &rosters, &replicas)).collect();
+        let diverged = valid.iter().flat_map(|valid| find_diverged(valid, &volumes, &rosters)).collect();
         let Some(deployment) = volumes.first().map(|volume| volume.deployment()) else {
             let given: Vec<String> = given.iter().map(|path| path.display().to_string()).collect();
             let given = given.join(", ");
@@ -256,15 +289,11 @@ fn find_diverged(
     valid: &Roster,
     volumes: &[Arc<Volume>],
     copies: &[Option<Roster>],
-    replicas: &[PathBuf],
 ) -> Vec<(VolumeId, PathBuf)> {
-    let present = Vec::from_iter(volumes.iter().zip(copies).map(|(volume, copy)| PresentVolume {
-        id: volume.id(),
-        path: volume.root(),
-        roster: copy.as_ref(),
-        has_metadata: replicas.contains(&volume.root().join(METADATA)),
-    }));
-    diverged::members(valid, &present).map(|volume| (volume.id, volume.path.to_owned())).collect()
+    let is_on_other_branch =
+        |(volume, copy): &(&Arc<Volume>, &Option<Roster>)| is_diverged(valid, volume.id(), copy.as_ref());
+    let diverged = volumes.iter().zip(copies).filter(is_on_other_branch);
+    diverged.map(|(volume, _)| (volume.id(), volume.root().to_owned())).collect()
 }
 
 /// Returns the indexes of the volumes that should have metadata: those in the roster, else the one that has

@@ -64,7 +64,7 @@ pub fn run(config: &Config, volume: &str) -> Result<SoleVoter, Error> {
     let mut opened = open::open_for_change(&config.storage.volumes)?;
     let (sole, id) = inspect(config, &opened, volume)?;
     let (votes, present) = (|volume| volume == id, opened.present());
-    opened.record_diverged(votes, false)?;
+    opened.record_diverged(votes)?;
     for (from, to) in &sole.moved {
         rename(from, to)?;
         failpoint!("check::adopt::after_rename");
@@ -99,7 +99,11 @@ fn inspect(config: &Config, opened: &LockedDeployment, named: &str) -> Result<(S
         commit: chosen.commit.number,
         others: others.map(|replica| (replica.path.clone(), replica.commit.number)).collect(),
         absent: opened.absent.clone(),
-        moved: opened.replicas.iter().filter(is_other).map(|path| (path.clone(), lost_path(path))).collect(),
+        moved: opened
+            .movable_replicas()
+            .filter(is_other)
+            .map(|path| (path.clone(), lost_path(path)))
+            .collect(),
     };
     Ok((sole, volume.id()))
 }

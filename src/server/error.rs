@@ -4,7 +4,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use super::plan::PlanError;
+use super::plan_error::PlanError;
 use holdall_core::sys::disk::advice_on_hidden_files;
 
 /// Reason why the server cannot start.

@@ -4,7 +4,7 @@
 use super::Error;
 use super::credentials::LoadedCredentials;
 use super::ownership::check_user;
-use super::plan::PlanError;
+use super::plan_error::PlanError;
 use super::storage;
 use super::storage::EngineAccess;
 use super::storage::OpenedStorage;

@@ -41,6 +41,7 @@ pub(crate) mod ownership;
 mod pages;
 pub mod part_store;
 pub(crate) mod plan;
+pub(crate) mod plan_error;
 mod recent_log;
 mod recovery;
 pub(crate) mod reload;

@@ -9,7 +9,7 @@ use super::observe::absolute_path;
 use super::plan::DirectoryState;
 use super::plan::NewDeployment;
 use super::plan::ObservedDirectory;
-use super::plan::PlanError;
+use super::plan_error::PlanError;
 use super::roster;
 use super::volumes::Locks;
 use super::volumes::OpenedDeployment;
@@ -20,6 +20,7 @@ use holdall_engines::volume::Roster;
 use holdall_engines::volume::RosterMember;
 use holdall_engines::volume::Volume;
 use holdall_engines::volume::VolumeIdentity;
+use holdall_store::store::METADATA;
 
 /// Creates a deployment, or continues an interrupted creation.
 pub(super) fn create(
@@ -101,10 +102,10 @@ pub(super) fn adopt(
         return Err(PlanError::NoMetadata.into());
     };
     let mut adopted = Roster { revision: 1, ..Roster::forming(deployment, members) };
-    let last_volumes = {
-        let meta = start.open_metadata(&adopted, std::iter::once(&observed[metadata].path))?;
-        roster::read_first_release(&meta)?
-    };
+    let path = &observed[metadata].path;
+    let last_volumes = roster::read_first_release(&path.join(METADATA))?
+        .filter(|_| VolumeIdentity::has_earlier_format(start.disk.as_ref(), path))
+        .ok_or_else(|| PlanError::NoRoster { path: path.clone() })?;
     let largest = adopted.members.iter().map(|member| member.capacity_bytes).max().unwrap_or(0);
     for (volume, path) in last_volumes {
         if adopted.member(volume).is_none() {

@@ -16,7 +16,7 @@ use super::master_key;
 use super::master_key::LoadedRing;
 use super::master_key::OperatorKeys;
 use super::open_store;
-use super::plan::PlanError;
+use super::plan_error::PlanError;
 use super::storage::OpenedStorage;
 use super::storage::runtime;
 use super::system_machine;

@@ -3,16 +3,21 @@
 //! The first release wrote text into the row: a line for each volume with its id and its last path. Now
 //! rosters are files on the volumes, and the row is empty. If the row exists, no volume may be formatted.
 
+use std::path::Path;
 use std::path::PathBuf;
 
 use super::Error;
 use holdall_core::base::VolumeId;
 use holdall_engines::meta::CommitError;
 use holdall_engines::meta::MetadataStore;
+use holdall_engines::meta::OfflineDatabase;
 use holdall_engines::meta::ReadLevel;
 use holdall_engines::meta::Transaction;
 use holdall_engines::meta::keys::SystemRow;
 use holdall_engines::meta::records::Cursor;
+
+/// Memory for the blocks of one row.
+const CACHE_BYTES: usize = 1 << 20;
 
 /// Id and last path of a volume.
 type FirstReleaseVolume = (VolumeId, PathBuf);
@@ -22,10 +27,14 @@ pub(super) fn is_marked(meta: &MetadataStore) -> Result<bool, Error> {
     Ok(meta.get::<Cursor>(&SystemRow::Roster.row(), ReadLevel::Any)?.into_option().is_some())
 }
 
-/// Returns the volumes of the last start of the first release.
-pub(super) fn read_first_release(meta: &MetadataStore) -> Result<Vec<FirstReleaseVolume>, Error> {
-    let row = meta.get::<Cursor>(&SystemRow::Roster.row(), ReadLevel::Any)?.into_option();
-    Ok(row.map(|row| parse(&row.record.position)).unwrap_or_default())
+/// Returns the volumes of the last start of the first release, or `None` if a later release has created the metadata at `replica`.
+/// Nothing is written, because a commit to one of several replicas would start another history.
+pub(super) fn read_first_release(replica: &Path) -> Result<Option<Vec<FirstReleaseVolume>>, Error> {
+    let row = OfflineDatabase::open(replica, CACHE_BYTES)?.get::<Cursor>(&SystemRow::Roster.row())?;
+    Ok(match row {
+        Some(row) => Some(parse(&row.record.position)).filter(|volumes| !volumes.is_empty()),
+        None => Some(Vec::new()),
+    })
 }
 
 /// Marks the first start as complete.

@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 use std::path::Path;
 
-use super::plan::PlanError;
+use super::plan_error::PlanError;
 use holdall_core::base::VolumeId;
 use holdall_engines::volume::Roster;
 

@@ -47,13 +47,12 @@ pub struct Plan {
 
 impl Plan {
     pub(super) fn of(opened: &LockedDeployment) -> Self {
-        let root = |number: &usize| opened.volumes.get(*number);
         let place = |volume: &Arc<Volume>| (volume.id().to_string(), volume.root().join(METADATA));
         Self {
             volumes: opened.volumes.iter().map(|volume| volume.root().to_owned()).collect(),
             absent: [&opened.absent[..], &opened.removed].concat(),
-            moved: opened.replicas.iter().map(|replica| (replica.clone(), lost_path(replica))).collect(),
-            into: opened.voters.iter().filter_map(root).map(place).collect(),
+            moved: opened.movable_replicas().map(|replica| (replica.clone(), lost_path(replica))).collect(),
+            into: opened.writable_voters().into_iter().map(place).collect(),
             usable: Vec::new(),
         }
     }
@@ -120,7 +119,7 @@ pub(super) fn put_in_place(
 ) -> Result<Vec<(PathBuf, PathBuf)>, Error> {
     let votes = |volume: VolumeId| replicas.iter().any(|replica| replica.name == volume.to_string());
     let present = opened.present();
-    opened.record_diverged(votes, true)?;
+    opened.record_diverged(votes)?;
     failpoint!("check::rebuild::before_renames");
     for (from, to) in &plan.moved {
         rename(from, to)?;

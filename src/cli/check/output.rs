@@ -155,8 +155,9 @@ pub(in crate::cli) fn sole_voter(sole: &SoleVoter) -> Lines {
     }
     text.gap();
     text.push("Commits that exist only on other replicas are lost: recently written objects may be missing, recently changed");
-    text.push("objects may be old, and recently deleted objects may exist again. The number is unknown. If a missing replica");
-    text.push("returns, the server replaces it with a copy of this one. Part files that it does not know are deleted as orphans.");
+    text.push("objects may be old, and recently deleted objects may exist again. The number is unknown. Part files that this");
+    text.push("replica does not know are deleted as orphans. If a missing volume returns, the server refuses it until you run");
+    text.push("this command again with that volume mounted.");
     text.gap();
     text
 }

@@ -58,6 +58,9 @@ Examples:
         path: String,
         #[command(flatten)]
         label: LabelArgs,
+        /// Add a removed volume that missed a recovery of the metadata; the objects that only it has are deleted
+        #[arg(long)]
+        force: bool,
         #[command(flatten)]
         waiting: WaitArgs,
     },
@@ -187,11 +190,12 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
             let volumes = set_labels(&mut remote, volumes, label)?;
             args.remote.print(&volumes, list::table_with_labels(&volumes.volumes))
         }
-        Command::Add { path, label, waiting } => {
+        Command::Add { path, label, force, waiting } => {
             let place = VolumeAddition {
                 path: absolute(path)?,
                 role: label.role.clone(),
                 class: label.class.clone(),
+                force: *force,
             };
             let volume = remote.change("POST", "/admin/v1/volumes", Some(&place))?;
             let (volume, _) = finish(&mut remote, volume, *waiting, is_json)?;

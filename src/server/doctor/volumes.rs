@@ -10,7 +10,7 @@ use crate::server::layout::MORE_VOLUMES;
 use crate::server::observe::absolute_path;
 use crate::server::observe::plan_start;
 use crate::server::plan::Plan;
-use crate::server::plan::PlanError;
+use crate::server::plan_error::PlanError;
 use crate::server::remembered;
 use crate::server::volumes::state_directories;
 use holdall_core::config::Config;

@@ -13,6 +13,8 @@ use super::command::wait_for;
 use crate::harness::process::Process;
 use crate::harness::process::argument;
 
+const ROSTERS: [&str; 2] = ["holdall-roster.json", "holdall-roster.spare"];
+
 fn hide(path: &Path) {
     RealDisk.rename(path, &path.with_extension("hidden")).unwrap();
 }
@@ -66,7 +68,7 @@ fn a_replaced_volume_does_not_return_after_a_rebuild_even_if_that_was_killed() {
             rebuild.env("HOLDALL_FAILPOINTS", failpoints).output().unwrap().status.success(),
             !is_killed
         );
-        assert!(refusal(&mut process, &old).unwrap().contains("was rebuilt"));
+        assert!(refusal(&mut process, &old).unwrap().contains("rebuilt without it"));
     }
 }
 
@@ -75,6 +77,106 @@ fn a_replaced_volume_does_not_return_after_its_own_replica_was_adopted() {
     let (mut process, old) = after_a_replacement();
     adopt_alone(&process, &old, &[0, 1, 2].map(|number| process.volume(number)));
     assert!(refusal(&mut process, &old).unwrap().contains("adopted or rebuilt without the others"));
+    process.run_ok(&["volume", "add", argument(&old), "--force"]);
+    process.stop();
+    process.resume(3, &[]).unwrap();
+    assert_eq!(process.s3().get("/bucket/key").body, vec![7; 1 << 20]);
+}
+
+#[test]
+fn a_member_that_was_adopted_alone_is_refused_with_a_damaged_roster() {
+    let mut process = Process::start(3, &[]);
+    process.stop();
+    let [first, second, third] = [0, 1, 2].map(|number| process.volume(number));
+    adopt_alone(&process, &third, &[first, second]);
+    replace_file(&RealDisk, &third.join(ROSTERS[0]), b"damaged").unwrap();
+    assert!(process.resume(3, &[]).unwrap_err().contains("choose a side"));
+    hide(&third);
+    process.resume(2, &[]).unwrap();
+    show(&third);
+    wait_for("the refusal", || process.run(&["status"]).out.contains("rebuilt without the others"));
+}
+
+#[test]
+fn a_lone_replica_without_a_roster_starts_only_after_an_adoption_and_overwrites_no_other() {
+    for damaged in [&ROSTERS[..1], &ROSTERS] {
+        let mut process = Process::start(3, &[]);
+        process.stop();
+        let [first, second, third] = [0, 1, 2].map(|number| process.volume(number));
+        hide(&first);
+        process.resume(3, &[]).unwrap();
+        assert_eq!(process.s3().put("/bucket", "").status, 200);
+        assert_eq!(process.s3().put("/bucket/key", "later").status, 200);
+        process.stop();
+        show(&first);
+        damaged.iter().for_each(|name| replace_file(&RealDisk, &first.join(name), b"damaged").unwrap());
+        [&second, &third].into_iter().for_each(|path| hide(path));
+        assert!(process.resume(1, &[]).unwrap_err().contains("Nothing was written"));
+        adopt_alone(&process, &first, &[]);
+        process.resume(1, &[]).unwrap();
+        process.stop();
+        [&second, &third].into_iter().for_each(|path| show(path));
+        assert!(process.resume(3, &[]).unwrap_err().contains("choose a side"));
+        let paths = [&first, &second, &third].map(|path| argument(path));
+        process.run_ok(&[&["metadata", "adopt", "--yes", "--from", paths[1]][..], &paths].concat());
+        process.resume(3, &[]).unwrap();
+        assert_eq!(process.s3().get("/bucket/key").text(), "later");
+    }
+}
+
+#[test]
+fn the_only_volume_starts_with_a_damaged_roster() {
+    let mut process = Process::start(1, &[]);
+    process.stop();
+    replace_file(&RealDisk, &process.volume(0).join(ROSTERS[0]), b"damaged").unwrap();
+    process.resume(1, &[]).unwrap();
+    wait_for("the repair", || {
+        read_file(&RealDisk, &process.volume(0).join(ROSTERS[0])).unwrap() != b"damaged"
+    });
+}
+
+#[test]
+fn after_an_adoption_the_lost_disks_are_replaced_one_by_one() {
+    let mut process = Process::start(3, &[]);
+    process.stop();
+    let [first, second, third] = [0, 1, 2].map(|number| process.volume(number));
+    [&second, &third].into_iter().for_each(|path| hide(path));
+    adopt_alone(&process, &first, &[]);
+    process.resume(3, &[]).unwrap();
+    for lost in [&second, &third] {
+        process.run_ok(&["volume", "replace", argument(lost), argument(lost)]);
+    }
+    // The first scrub has missed the absent disks.
+    process.run_ok(&["job", "start", "scrub"]);
+    wait_for("a healthy status", || process.run(&["status"]).code == 0);
+}
+
+#[test]
+fn newer_replicas_that_return_one_by_one_after_an_adoption_are_kept() {
+    let mut process = Process::start(3, &[]);
+    process.stop();
+    let [first, second, third] = [0, 1, 2].map(|number| process.volume(number));
+    hide(&first);
+    process.resume(3, &[]).unwrap();
+    assert_eq!(process.s3().put("/bucket", "").status, 200);
+    assert_eq!(process.s3().put("/bucket/key", "later").status, 200);
+    process.stop();
+    show(&first);
+    adopt_alone(&process, &first, &[second.clone(), third.clone()]);
+    hide(&third);
+    assert!(process.resume(3, &[]).unwrap_err().contains("choose a side"));
+    hide(&second);
+    process.resume(3, &[]).unwrap();
+    for (number, returning) in [&second, &third].into_iter().enumerate() {
+        show(returning);
+        wait_for("the refusal", || {
+            process.run(&["status"]).out.matches("rebuilt without it").count() > number
+        });
+    }
+    process.stop();
+    adopt_alone(&process, &second, &[]);
+    process.resume(3, &[]).unwrap();
+    assert_eq!(process.s3().get("/bucket/key").text(), "later");
 }
 
 #[test]
@@ -162,13 +264,16 @@ fn a_majority_that_has_continued_is_not_overwritten_and_keeps_its_new_volume() {
 }
 
 #[test]
-fn a_replaced_volume_of_unknown_history_returns_only_after_its_roster_is_deleted() {
-    for doubt in ["is unreadable", "was adopted without it", "recorded no recoveries"] {
+fn a_replaced_volume_of_unknown_history_returns_only_by_force() {
+    for doubt in ["or unreadable", "is missing", "rebuilt without it", "recorded no recoveries"] {
         let (mut process, old) = after_a_replacement();
-        let (roster, identity) = (old.join("holdall-roster.json"), old.join("holdall-volume.json"));
+        let (rosters, identity) = (ROSTERS.map(|name| old.join(name)), old.join("holdall-volume.json"));
         match doubt {
-            "is unreadable" => replace_file(&RealDisk, &roster, b"damaged").unwrap(),
-            "was adopted without it" => adopt_alone(&process, &process.volume(0), &[]),
+            "or unreadable" => {
+                rosters.iter().for_each(|path| replace_file(&RealDisk, path, b"damaged").unwrap())
+            }
+            "is missing" => rosters.iter().for_each(|path| RealDisk.remove(path).unwrap()),
+            "rebuilt without it" => adopt_alone(&process, &process.volume(0), &[]),
             _ => {
                 let mut document: Value =
                     serde_json::from_slice(&read_file(&RealDisk, &identity).unwrap()).unwrap();
@@ -179,8 +284,9 @@ fn a_replaced_volume_of_unknown_history_returns_only_after_its_roster_is_deleted
         assert!(refusal(&mut process, &old).unwrap().contains(doubt), "{doubt}");
         let add = ["volume", "add", argument(&old), "--no-wait"];
         assert!(process.run(&add).err.contains(doubt), "a refusal must not change the volume");
-        RealDisk.remove(&roster).unwrap();
-        process.run_ok(&add);
+        process.run_ok(&[&add[..], &["--force"]].concat());
+        process.stop();
+        process.resume(3, &[]).unwrap();
     }
 }
 

@@ -86,6 +86,7 @@ pub fn is_foreign(name: &str) -> bool {
         "master-key.new",
         "holdall-volume.new",
         super::roster::NAME,
+        super::roster::SPARE_NAME,
         super::roster::NEW_NAME,
         "lock",
     ];

@@ -22,7 +22,9 @@ use super::VolumeErrorKind;
 
 /// Name of the file in the root directory of the volume.
 pub(super) const NAME: &str = "holdall-roster.json";
-/// Name of the file while it is being written.
+/// Name of a second file with the same content. Without its roster, a volume would not know of the other volumes.
+pub(super) const SPARE_NAME: &str = "holdall-roster.spare";
+/// Name of either file while it is being written.
 pub(super) const NEW_NAME: &str = "holdall-roster.new";
 /// Newest format that this release reads and writes. It adds labels and recoveries, and a roster without any has format 1.
 const FORMAT: u16 = 2;
@@ -86,7 +88,7 @@ pub struct RosterMember {
     pub added: Timestamp,
     /// Role and class. `None` if the roster never had them.
     pub label: Option<VolumeLabel>,
-    /// `true` if the metadata may not know the files of this volume, so that the sweep would delete them. A rebuild without it sets this.
+    /// `true` if the metadata may not know the files of this volume, so that the sweep would delete them. A recovery without it sets this.
     pub diverged: bool,
 }
 
@@ -245,16 +247,32 @@ impl Roster {
             |_| Error::new("write", &path, VolumeErrorKind::Corrupt("the roster cannot be written as JSON"));
         let roster = self.body();
         let crc32 = crc32(&roster).map_err(unwritable)?;
-        let has_labels = self.members.iter().any(|member| member.label.is_some());
-        let format = if has_labels || !self.recoveries.is_empty() { FORMAT } else { 1 };
+        let has_new_fields = self.members.iter().any(|member| member.label.is_some() || member.diverged);
+        let format = if has_new_fields || !self.recoveries.is_empty() { FORMAT } else { 1 };
         let document = Document { format, crc32, roster };
         let text = serde_json::to_string_pretty(&document).map_err(unwritable)?;
-        replace_file(disk, &path, text.as_bytes()).map_err(|error| Error::io("write", &path, error))
+        let write = |path: PathBuf| {
+            replace_file(disk, &path, text.as_bytes()).map_err(|error| Error::io("write", &path, error))
+        };
+        write(root.join(NAME)).and_then(|()| write(root.join(SPARE_NAME)))
     }
 
-    /// Reads a volume's copy. Returns `None` if there is none.
+    /// Reads a volume's copy, or its spare if that is missing or damaged. Returns `None` if there is neither.
     pub fn read(disk: &dyn Disk, root: &Path) -> Result<Option<Self>, Error> {
-        let path = root.join(NAME);
+        let first = Self::read_file(disk, root.join(NAME));
+        let is_final = first
+            .as_ref()
+            .map_or_else(|error| matches!(error.kind(), VolumeErrorKind::Newer(_)), Option::is_some);
+        match if is_final { Ok(None) } else { Self::read_file(disk, root.join(SPARE_NAME)) } {
+            Ok(Some(spare)) => {
+                tracing::warn!(volume = %root.display(), "the roster is missing or damaged, so its spare is used");
+                Ok(Some(spare))
+            }
+            _ => first,
+        }
+    }
+
+    fn read_file(disk: &dyn Disk, path: PathBuf) -> Result<Option<Self>, Error> {
         let bytes = match read_file(disk, &path) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
             read => read.map_err(|error| Error::io("read", &path, error))?,

@@ -79,6 +79,7 @@ fn damaged_rosters_and_newer_formats_are_refused() {
     roster(5).write(&disk, Path::new(ROOT)).unwrap();
     let path = Path::new(ROOT).join(NAME);
     let text = String::from_utf8(read_file(&disk, &path).unwrap()).unwrap();
+    disk.remove(&Path::new(ROOT).join(SPARE_NAME)).unwrap();
     for at in (0..text.len()).step_by(7) {
         disk.corrupt(&path, |bytes| bytes[at] ^= 4);
         // Changed white space is accepted. All other changes must be refused.
@@ -94,6 +95,17 @@ fn damaged_rosters_and_newer_formats_are_refused() {
     disk.corrupt(&path, |bytes| *bytes = b"{\"format\": 3, \"other\": []}".to_vec());
     let newer = Roster::read(&disk, Path::new(ROOT)).unwrap_err();
     assert!(matches!(newer.kind(), VolumeErrorKind::Newer(3)), "{newer}");
+}
+
+#[test]
+fn the_spare_replaces_a_damaged_or_missing_roster() {
+    let (disk, root) = (SimDisk::default(), Path::new(ROOT));
+    disk.create_dirs(root).unwrap();
+    roster(5).write(&disk, root).unwrap();
+    disk.corrupt(&root.join(NAME), |bytes| bytes.truncate(100));
+    assert_eq!(Roster::read(&disk, root).unwrap(), Some(roster(5)));
+    disk.remove(&root.join(NAME)).unwrap();
+    assert_eq!(Roster::read(&disk, root).unwrap(), Some(roster(5)));
 }
 
 /// Released servers read this file, so its text never changes.

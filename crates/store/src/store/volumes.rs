@@ -115,14 +115,19 @@ impl<'a> Volumes<'a> {
     /// # Errors
     /// The directory cannot become a volume, or too few volumes accepted the change.
     pub async fn add(self, path: &Path) -> Result<VolumeId, MembershipError> {
-        self.add_labelled(path, VolumeLabel::default()).await
+        self.add_labelled(path, VolumeLabel::default(), false).await
     }
 
-    /// The same for a volume with a role or a class.
+    /// The same for a volume with a role or a class. `force` accepts a removed volume that may hold objects which the metadata does not know.
     #[doc(hidden)]
-    pub async fn add_labelled(self, path: &Path, label: VolumeLabel) -> Result<VolumeId, MembershipError> {
+    pub async fn add_labelled(
+        self,
+        path: &Path,
+        label: VolumeLabel,
+        force: bool,
+    ) -> Result<VolumeId, MembershipError> {
         let path = path.to_owned();
-        self.service()?.run(move |membership| membership.add(&path, label))?.answer().await?
+        self.service()?.run(move |membership| membership.add(&path, label, force))?.answer().await?
     }
 
     /// Drains a volume: it takes no new copies, and its copies move to other volumes. `force` accepts that

@@ -281,10 +281,11 @@ impl<'a> AdminRequest<'a> {
     }
 
     async fn change(&self) -> Result<HttpResponse, AdminError> {
-        let mut label = VolumeLabel::default();
+        let (mut label, mut is_forced) = (VolumeLabel::default(), false);
         let (change, kind, status) = match self.operation {
             Operation::AddVolume => {
-                let VolumeAddition { path, role, class } = body::parse(&self.body)?;
+                let VolumeAddition { path, role, class, force } = body::parse(&self.body)?;
+                is_forced = force;
                 label = labels::changed(label, role.as_deref(), class.as_deref())?;
                 (MembershipChange::Add(volume_path(path)?), ChangeKind::Rebalance, StatusCode::CREATED)
             }
@@ -310,14 +311,14 @@ impl<'a> AdminRequest<'a> {
                 StatusCode::NO_CONTENT,
             ),
         };
-        let is_forced = matches!(change, MembershipChange::Replace(..)) && self.force()?;
+        is_forced |= matches!(change, MembershipChange::Replace(..)) && self.force()?;
         let record = ChangeRecord { kind, at: date::iso(self.state.authenticator.now()) };
         let (backend, store) = (Arc::clone(&self.state.backend), self.state.store.upgrade());
         // The change runs in its own task, so that it also finishes when the client closes the connection.
         let changed = actix_web::rt::spawn(async move {
             match change {
-                MembershipChange::Add(path) if label != VolumeLabel::default() => {
-                    labels::add(store, path, label).await
+                MembershipChange::Add(path) if is_forced || label != VolumeLabel::default() => {
+                    labels::add(store, path, label, is_forced).await
                 }
                 MembershipChange::Replace(id, path) if is_forced => {
                     let store = store.ok_or_else(super::server_control::stopping)?;

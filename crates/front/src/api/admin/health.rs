@@ -274,10 +274,14 @@ pub(super) fn replica_progress(
     (is_replacement && lacks_voters).then(|| job_progress(metadata, false))
 }
 
-/// Returns whether fewer of the volumes that stay have a vote than required. A new replica gets its vote when it is complete.
+/// Returns whether fewer of the usable volumes that stay have a vote than required. A new replica gets its vote when it is complete.
 pub(super) fn lacks_voters(volumes: &[Volume], replicas_max: usize) -> bool {
-    let staying = volumes.iter().filter(|volume| volume.state == "active" && !volume.replaced_elsewhere);
     let votes = |volume: &&Volume| volume.metadata.as_ref().is_some_and(|replica| replica.voter);
+    let can_vote = |volume: &&Volume| votes(volume) || matches!(&*volume.health, "healthy" | "suspect");
+    let staying = volumes
+        .iter()
+        .filter(|volume| volume.state == "active" && !volume.replaced_elsewhere)
+        .filter(can_vote);
     staying.clone().filter(votes).count() < staying.count().min(replicas_max)
 }
 

@@ -51,6 +51,8 @@ pub struct VolumeAddition {
     pub role: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub class: Option<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub force: bool,
 }
 
 /// A new role, a new class, or both, for some volumes.
@@ -101,14 +103,15 @@ pub(super) fn changed(
     Ok(label)
 }
 
-/// Adds a volume with a label.
+/// Adds a volume with a label, or by force.
 pub(super) async fn add(
     store: Option<Arc<Store>>,
     path: PathBuf,
     label: VolumeLabel,
+    force: bool,
 ) -> Result<VolumeId, AdminError> {
     let store = store.ok_or_else(stopping)?;
-    store.volumes().add_labelled(&path, label).await.map_err(membership_error)
+    store.volumes().add_labelled(&path, label, force).await.map_err(membership_error)
 }
 
 /// Changes the labels of all volumes in the request, or of none.

@@ -29,11 +29,16 @@ fn normalized(path: &Path) -> PathBuf {
 
 impl Membership {
     /// Adds a volume in a new or empty directory, or one that was removed.
-    pub(crate) fn add(&self, path: &Path, label: VolumeLabel) -> Result<VolumeId, MembershipError> {
+    pub(crate) fn add(
+        &self,
+        path: &Path,
+        label: VolumeLabel,
+        force: bool,
+    ) -> Result<VolumeId, MembershipError> {
         let mut last_revision = self.last_revision.lock();
         let members = self.parts.members();
         if let Some(removed) = self.removed_volume_at(members.roster(), path) {
-            self.readmit(&mut last_revision, &members, removed, &normalized(path), label)?;
+            self.readmit(&mut last_revision, &members, removed, &normalized(path), label, force)?;
             return Ok(removed.volume);
         }
         let (volume, capacity) = self.prepare_volume(&members, path, None)?;

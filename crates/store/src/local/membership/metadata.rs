@@ -10,6 +10,7 @@
 //! way to an odd number, the roster changes first.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::METADATA;
 use super::Membership;
@@ -23,10 +24,14 @@ use crate::local::VolumeSlot;
 use crate::meta::ReplicaPlace;
 use crate::meta::ReplicaStatus;
 use crate::meta::Role;
+use crate::sys::timer;
 use crate::volume::Roster;
 use crate::volume::RosterMember;
 use crate::volume::VOTERS_MAX;
 use crate::volume::voters_for;
+
+/// Time for which the other volumes come first after a new replica has failed on one.
+const FAILURE_REMEMBERED: Duration = Duration::from_secs(600);
 
 impl Membership {
     /// Takes one step towards a metadata replica on each of up to five volumes. Returns whether another step
@@ -79,6 +84,7 @@ impl Membership {
             Role::Follower | Role::Leader => {}
             // The next step tries another volume.
             Role::Failed { .. } | Role::Absent => {
+                self.presence.lock().get_mut(candidate).replica_failed = Some(timer::now());
                 self.meta.detach(&name)?;
                 return Ok(false);
             }
@@ -101,7 +107,7 @@ impl Membership {
         Ok(true)
     }
 
-    /// Returns the volume that should vote next: one for metadata, one that already has a replica, an SSD, or the one
+    /// Returns the volume that should vote next: one without a recent failure, one for metadata, one that already has a replica, an SSD, or the one
     /// with the most free space.
     fn next_voter(&self, members: &VolumeMap, replicas: &[ReplicaStatus]) -> Option<VolumeId> {
         let is_suitable = |member: &&RosterMember| {
@@ -117,7 +123,9 @@ impl Membership {
             let has_replica = replicas.iter().any(|replica| replica.name == name);
             let (is_for_metadata, is_ssd) =
                 (label.role == VolumeRole::Metadata, label.class == Some(VolumeClass::Ssd));
-            (is_for_metadata, has_replica, is_ssd, space.map(|space| space.available_bytes))
+            let failed = self.presence.lock().get(member.volume).replica_failed;
+            let failure_age = failed.map_or(FAILURE_REMEMBERED, timer::since).min(FAILURE_REMEMBERED);
+            (failure_age, is_for_metadata, has_replica, is_ssd, space.map(|space| space.available_bytes))
         };
         members.roster().belonging().filter(is_suitable).max_by_key(rank).map(|member| member.volume)
     }

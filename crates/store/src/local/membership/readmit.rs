@@ -27,7 +27,8 @@ impl Membership {
         roster.member(identity.volume_id).filter(|member| !member.belongs())
     }
 
-    /// Makes a removed volume active again, with its files. It keeps its label unless it is given one.
+    /// Makes a removed volume active again, with its files. It keeps its label unless it is given one. `force` accepts a volume
+    /// from another branch of the history.
     pub(super) fn readmit(
         &self,
         last_revision: &mut u64,
@@ -35,13 +36,16 @@ impl Membership {
         removed: &RosterMember,
         path: &Path,
         label: VolumeLabel,
+        force: bool,
     ) -> Result<(), MembershipError> {
         let refused = |reason: String| MembershipError::Path { path: path.to_owned(), reason };
         let (id, mut roster) = (removed.volume, Roster::clone(members.roster()));
         self.check_path(members, path, None)?;
-        check_history_of_removed(self.disk.as_ref(), path, id, &roster, *last_revision)
-            .map_err(|reason| refused(reason.to_string()))?;
-        let (volume, _) = reopen(Arc::clone(&self.disk), path, id, roster.deployment).map_err(refused)?;
+        if !force {
+            check_history_of_removed(self.disk.as_ref(), path, id, &roster, *last_revision)
+                .map_err(|reason| refused(format!("{}. To add it anyway, pass --force", reason.explain())))?;
+        }
+        let (volume, own) = reopen(Arc::clone(&self.disk), path, id, roster.deployment).map_err(refused)?;
         let now = self.clock.now();
         set_aside(&volume, now)
             .map_err(|error| refused(format!("its old metadata cannot be set aside: {error}")))?;
@@ -49,9 +53,11 @@ impl Membership {
         let place = if is_place_taken { self.random_id() } else { removed.place };
         if let Some(member) = roster.member_mut(id) {
             (member.state, member.metadata, member.place) = (VolumeState::Active, false, place);
-            (member.path, member.added) = (path.to_owned(), now);
+            (member.path, member.added, member.diverged) = (path.to_owned(), now, false);
             member.label = Some(label).filter(|label| *label != VolumeLabel::default()).or(member.label);
         }
+        // Its own copy must not outrank the roster that this change writes.
+        *last_revision = own.map_or(0, |own| own.revision).max(*last_revision);
         self.commit_with_volume(last_revision, members, roster, Arc::new(volume))?;
         tracing::info!(volume = %id, path = %path.display(), "a removed volume was added again");
         Ok(())

@@ -59,6 +59,8 @@ pub(super) struct PresenceRecord {
     pub(super) is_out: bool,
     /// Revision of the last roster that this server wrote to the volume.
     pub(super) revision: u64,
+    /// Time at which a new metadata replica on the volume last failed.
+    pub(super) replica_failed: Option<Instant>,
     /// `true` while a check waits for the disk.
     is_checking: bool,
 }
@@ -180,7 +182,7 @@ impl Membership {
         roster: Option<&Roster>,
     ) -> bool {
         if let Err(reason) = check_history(slot.id(), roster, members.roster(), members.roster().revision) {
-            return self.mark_absent(slot, reason.to_string());
+            return self.mark_absent(slot, reason.explain());
         }
         if let Ok(space) = volume.space() {
             slot.free_space().update(space);

@@ -376,6 +376,8 @@ async fn a_replaced_volume_returns_with_the_last_sound_files() {
             std::fs::write(path, bytes).unwrap();
         }
         let (id, unplugged) = (VolumeId::from_bytes([2; 16]), fixture.directory.path().join("unplugged"));
+        // The fixture writes no roster at its start.
+        fixture.look().await;
         rename(&fixture.root(2), &unplugged);
         volumes.replace(id, &fixture.root(2)).await.unwrap();
         let object = fixture.object(&bucket, "key").await.unwrap();
@@ -427,6 +429,8 @@ async fn an_absent_volume_can_be_removed_by_force() {
     let fixture = Fixture::new(3, 2);
     let id = VolumeId::from_bytes([2; 16]);
     let away = fixture.directory.path().join("away");
+    // The fixture writes no roster at its start.
+    fixture.look().await;
     rename(&fixture.root(2), &away);
     fixture.look().await;
     fixture.store.volumes().remove(id, true).await.unwrap();

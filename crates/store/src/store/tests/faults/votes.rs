@@ -74,6 +74,19 @@ async fn the_way_from_three_to_five_voters_has_a_safe_order() {
 }
 
 #[tokio::test]
+async fn a_volume_that_cannot_take_a_replica_keeps_no_other_from_getting_one() {
+    for (broken, other) in [(1, 2), (2, 1)] {
+        let ward = Ward::new(3, 3).await;
+        // A rebuild of the replica fails too.
+        for name in ["meta", "meta.new"] {
+            std::fs::write(ward.fixture.volumes[broken].root().join(name), "no directory").unwrap();
+        }
+        ward.tend(2).await;
+        assert_eq!(ward.votes().1, [0, other]);
+    }
+}
+
+#[tokio::test]
 async fn a_voter_loses_its_vote_before_its_removal_deletes_its_replica() {
     let ward = Ward::new(3, 1).await;
     ward.tend(3).await;
