@@ -39,16 +39,13 @@ pub(super) fn decode<R: Record>(key: &RowKey, row: &[u8]) -> Result<Stored<R>, E
     Ok(Stored { revision, record })
 }
 
-/// More fields than any record has gained since its first format.
-const ABSENT: [u8; 16] = [0; 16];
-
 /// Decodes a record of this format, which may be older than the current one. Fields that were added later are
 /// absent: an absent option, an empty list or string, zero and `false` are all encoded as one zero byte, so
 /// zeros are appended for them.
 pub(super) fn read<R: Record>(format: u8, record: &[u8]) -> Option<R> {
     match R::added_since(format) {
         0 => postcard::from_bytes(record).ok(),
-        added => postcard::from_bytes(&[record, ABSENT.get(..added)?].concat()).ok(),
+        added => postcard::from_bytes(&[record, &vec![0; added]].concat()).ok(),
     }
 }
 

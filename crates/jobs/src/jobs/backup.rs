@@ -1,4 +1,4 @@
-//! Makes the backups that are requested or due, one at a time.
+//! Makes the backups that are requested or due, one at a time, and examines the targets in between.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,6 +11,7 @@ use super::worker::Step;
 use super::worker::StepFuture;
 use crate::meta::records::BackupPlan;
 use crate::recovery::Recovery as _;
+use crate::recovery::backup::watch::BackupWatch;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
@@ -22,6 +23,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 pub struct BackupJob {
     store: Arc<Store>,
     pause: Duration,
+    watch: BackupWatch,
 }
 
 /// Shows the bytes that a backup reads as the progress of the job.
@@ -35,11 +37,14 @@ impl Throttle for CountingThrottle<'_> {
 }
 
 impl BackupJob {
-    pub const fn new(store: Arc<Store>) -> Self {
-        Self { store, pause: PAUSE_MAX }
+    pub fn new(store: Arc<Store>) -> Self {
+        Self { store, pause: PAUSE_MAX, watch: BackupWatch::default() }
     }
 
     async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
+        if control.take_request() {
+            self.watch.reset();
+        }
         let (plans, now) = (self.store.backups().plans().await?, self.store.now());
         let first = plans
             .iter()
@@ -64,6 +69,7 @@ impl BackupJob {
             }
             _ => {
                 self.pause = first.map_or(PAUSE_MAX, |(wait, _)| wait.min(PAUSE_MAX));
+                self.watch.examine(self.store.backups(), &plans).await?;
                 Ok(Step::Idle)
             }
         }

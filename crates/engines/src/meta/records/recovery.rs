@@ -61,6 +61,10 @@ pub struct BackupPlan {
     pub confirms_disks: bool,
     /// The witnesses of the branches that have the folder.
     pub witnesses: PoolWitnesses,
+    /// The problem that the last examination has found in the target, as the predicate of a sentence.
+    pub finding: Option<String>,
+    /// Id of the repository that has the last backup. It is empty if that is unknown.
+    pub last_repository: String,
 }
 
 /// The times of the backups in one repository. The archive keeps the content that they reference.
@@ -85,14 +89,15 @@ pub struct BackupLocks {
 }
 
 impl Record for BackupPlan {
-    const FORMAT: u8 = 5;
+    const FORMAT: u8 = 6;
 
     fn added_since(format: u8) -> usize {
         match format {
-            ..2 => 16,
-            2 => 8,
-            3 => 6,
-            4 => 2,
+            ..2 => 18,
+            2 => 10,
+            3 => 8,
+            4 => 4,
+            5 => 2,
             _ => 0,
         }
     }
@@ -221,11 +226,16 @@ impl BackupPlan {
 
     /// Returns the reason why the backups of this plan cannot be relied on.
     pub fn problem(&self, now: Timestamp) -> Option<String> {
-        let (every, name) = (self.every?, &self.name);
+        let name = &self.name;
         if let Some(reason) = self.error() {
-            return Some(format!("the last backup to {name} has failed: {reason}"));
+            let remedy = "; repeat it, or run `holdall backup remove` if the target is no longer used";
+            let remedy = if self.every.is_some() { "" } else { remedy };
+            return Some(format!("the last backup to {name} has failed: {reason}{remedy}"));
         }
-        let last = self.last.as_ref()?.time;
+        if let Some(finding) = &self.finding {
+            return Some(format!("the backup target {name} {finding}"));
+        }
+        let (every, last) = (self.every?, self.last.as_ref()?.time);
         let is_late = now.distance(last) > (every * 2).max(RETRY_MAX);
         is_late.then(|| {
             format!("the last backup to {name} is from {}, so the schedule is not kept", date::iso(last))

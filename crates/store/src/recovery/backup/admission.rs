@@ -70,13 +70,13 @@ impl Backups<'_> {
         Ok(repository)
     }
 
-    /// Records a failure in a schedule if its next backup would fail too. A request can also fail through a mistake in itself.
+    /// Records a failure in a plan if its next backup would fail too. A request can also fail through a mistake in itself.
     pub(super) async fn record_broken_target(self, plan: &BackupPlan) -> Result<(), Error> {
         let usable = async {
             self.check_writable(&self.unseal(&plan.target)?).await?;
             self.open(plan).await?.files.check_backups(plan).await
         };
-        let (Some(_), Err(error)) = (plan.every, usable.await) else { return Ok(()) };
+        let Err(error) = usable.await else { return Ok(()) };
         let failure = Some((self.store.clock.now(), error.to_string()));
         self.change(&plan.name, |plan| Some(BackupPlan { failure: failure.clone(), ..plan? })).await.map(drop)
     }

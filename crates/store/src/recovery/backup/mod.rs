@@ -6,7 +6,7 @@
 //!
 //! `target` and `repository` are the files, `catalog` and `segments` the rows in them, and `parts` and `archived` the part files. `create`,
 //! `prune`, `verify`, `restore_all` and `restore_bucket` are the operations. `admission` and `retention` decide which backups are
-//! made and kept. This file has the plans, which the job `backup` follows. `docs/internals/format.md` describes the bytes.
+//! made and kept, and `watch` examines the targets in between. This file has the plans, which the job `backup` follows. `docs/internals/format.md` describes the bytes.
 //!
 //! Invariants:
 //! - The manifest is written last. A backup without it does not exist, and one with it has all files but those that it names as omitted.
@@ -30,6 +30,7 @@ mod spans;
 pub mod target;
 mod tombstones;
 pub mod verify;
+pub mod watch;
 
 use std::time::Duration;
 
@@ -175,8 +176,20 @@ impl Backups<'_> {
             now.confirms_disks &= now.requested.is_some();
             // That request may have confirmed other disks.
             let now = if now.confirms_disks { now } else { with_pool_of(now, after.clone()) };
-            let BackupPlan { last, failure, omission, locks, verified, hazard, .. } = after;
-            Some(BackupPlan { last, failure, omission, locks, verified, hazard, ..now })
+            let BackupPlan {
+                last, failure, omission, locks, verified, hazard, finding, last_repository, ..
+            } = after;
+            Some(BackupPlan {
+                last,
+                failure,
+                omission,
+                locks,
+                verified,
+                hazard,
+                finding,
+                last_repository,
+                ..now
+            })
         };
         self.change(&plan.name, record).await.map(drop)
     }
@@ -211,7 +224,7 @@ impl Backups<'_> {
             }
             (created, _) => created?,
         };
-        plan.begins_branch = false;
+        (plan.begins_branch, plan.finding) = (false, None);
         let time = manifest.summary.time;
         // Older backups stay while the new one is damaged.
         if plan.is_verification_due(time) {
@@ -220,6 +233,7 @@ impl Backups<'_> {
             plan.verified = Some(time);
         }
         repository.files.end_on_pool(plan).await?;
+        plan.last_repository.clone_from(&repository.salt);
         plan.hazard = self.hazard_of(&repository.files).await?;
         (plan.omission, plan.last) =
             (self.describe_omission(&manifest).await?, Some(manifest.summary.clone()));

@@ -44,6 +44,7 @@ use super::catalog::RowSegment;
 use super::repository::Repository;
 use super::segments::SegmentWriter;
 use super::target::BackupTarget;
+use super::watch::BackupWatch;
 
 async fn open(folder: &TempDir, passphrase: Option<&str>) -> Result<Repository, RecoveryError> {
     let location = folder.path().to_str().unwrap().to_owned();
@@ -398,6 +399,57 @@ async fn a_request_that_finds_no_disk_fails_the_schedule_and_a_wrong_one_does_no
     std::fs::remove_dir_all(&target.location).unwrap();
     backups.request(&target, options).await.unwrap_err();
     assert!(problem().await.unwrap().contains("has failed"));
+}
+
+#[tokio::test]
+async fn what_happens_to_a_target_is_reported_until_the_next_backup() {
+    let first = |path: PathBuf| std::fs::read_dir(path).unwrap().next().unwrap().unwrap().path();
+    for every in [None, Some(Duration::from_secs(86_400))] {
+        let (fixture, folder) = (with_keys(Fixture::new(1, 1)), tempfile::tempdir().unwrap());
+        fixture.put(&*fixture.bucket("bucket").await, "key", &body(1, LARGE)).await;
+        let (root, unmounted) = (folder.path().join("backups"), folder.path().join("unmounted"));
+        let target = BackupTarget { location: root.to_str().unwrap().to_owned(), ..BackupTarget::default() };
+        let (backups, options) =
+            (fixture.store.backups(), BackupOptions { every, ..BackupOptions::default() });
+        let back_up = async || {
+            backups.run(&backups.request(&target, options).await.unwrap(), &Unthrottled).await.unwrap();
+        };
+        let problem = async || {
+            BackupWatch::default().examine(backups, &backups.plans().await.unwrap()).await.unwrap();
+            backups.plans().await.unwrap()[0].problem(fixture.store.now()).unwrap_or_default()
+        };
+        back_up().await;
+        std::fs::rename(&root, &unmounted).unwrap();
+        assert_eq!(problem().await.contains("cannot be read"), every.is_some());
+        std::fs::rename(&unmounted, &root).unwrap();
+        assert_eq!(problem().await, "");
+
+        let repository = Repository::open(&target, &fixture.store.machine()).await.unwrap();
+        for removes in [false, true] {
+            std::fs::write(first(first(root.join("parts"))), "damage").unwrap();
+            repository.verify(&repository.manifest(None).await.unwrap(), removes).await.unwrap();
+            assert!(problem().await.contains("has damaged files"));
+            back_up().await;
+            assert_eq!(problem().await, "");
+        }
+        let newest = repository.backup_ids().await.unwrap().pop().unwrap();
+        for file in [root.join("holdall-backup.json"), root.join("backups").join(&newest)] {
+            let sound = std::fs::read(&file).unwrap();
+            std::fs::write(&file, "damage").unwrap();
+            assert!(problem().await.contains("damaged"));
+            std::fs::write(&file, sound).unwrap();
+        }
+        repository.delete_backups(&[newest]).await.unwrap();
+        assert!(problem().await.contains("no longer has the last backup"));
+        repository.delete_backups(&repository.backup_ids().await.unwrap()).await.unwrap();
+        assert!(problem().await.contains("has no backup any more"));
+        back_up().await;
+        assert_eq!(problem().await, "");
+
+        std::fs::rename(&root, &unmounted).unwrap();
+        backups.request(&target, options).await.unwrap_err();
+        assert!(problem().await.contains("has failed"));
+    }
 }
 
 #[test]

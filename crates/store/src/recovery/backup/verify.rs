@@ -28,7 +28,7 @@ use crate::recovery::refuse;
 const PROBLEMS_MAX: usize = 100;
 
 /// Name of the empty file that a verification leaves if it has found damage.
-const DAMAGE_MARK: &str = "damaged";
+pub(super) const DAMAGE_MARK: &str = "damaged";
 
 /// The result of a verification.
 #[derive(Debug, Default, Serialize)]
@@ -61,6 +61,25 @@ impl Repository {
         manifest: &BackupManifest,
         removes: bool,
     ) -> Result<BackupFindings, RecoveryError> {
+        let findings = self.read_all(manifest, removes).await?;
+        if findings.damaged > 0 {
+            self.mark_damaged().await;
+        }
+        Ok(findings)
+    }
+
+    /// Tells the server of damage. The target may be read-only for the caller, who gets the findings anyway.
+    async fn mark_damaged(&self) {
+        if let Err(error) = self.files.put(DAMAGE_MARK, Bytes::new()).await {
+            tracing::warn!(%error, "the damage cannot be recorded in the target, so the server does not learn of it");
+        }
+    }
+
+    async fn read_all(
+        &self,
+        manifest: &BackupManifest,
+        removes: bool,
+    ) -> Result<BackupFindings, RecoveryError> {
         let (buckets, findings) = (HashMap::new(), BackupFindings::default());
         let mut verification = BackupCheck {
             repository: self,
@@ -78,13 +97,6 @@ impl Repository {
                 }
             }
         }
-        // The target may be read-only for the caller, who gets the findings anyway.
-        if verification.findings.damaged > 0
-            && !removes
-            && let Err(error) = self.files.put(DAMAGE_MARK, Bytes::new()).await
-        {
-            tracing::debug!(%error, "cannot mark the backups as damaged");
-        }
         Ok(verification.findings)
     }
 
@@ -94,7 +106,7 @@ impl Repository {
             return Ok(());
         }
         match self.manifest(None).await {
-            Ok(manifest) => drop(self.verify(&manifest, true).await?),
+            Ok(manifest) => drop(self.read_all(&manifest, true).await?),
             Err(RecoveryError::Store(error)) => return Err(error.into()),
             Err(_) => {}
         }
@@ -103,7 +115,7 @@ impl Repository {
 
     /// Fails if a backup has damaged files, and deletes them.
     pub(super) async fn verify_and_remove(&self, id: &str) -> Result<(), RecoveryError> {
-        let findings = self.verify(&self.manifest(Some(id)).await?, true).await?;
+        let findings = self.read_all(&self.manifest(Some(id)).await?, true).await?;
         findings
             .problems
             .first()

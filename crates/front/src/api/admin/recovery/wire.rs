@@ -376,7 +376,10 @@ impl From<BackupPlan> for BackupPlanDocument {
             keep_periods: KeptPeriods { hourly, daily, weekly, monthly },
             requested: plan.requested.is_some(),
             next: plan.next().map(date::iso),
-            error: plan.error().cloned(),
+            error: plan
+                .error()
+                .cloned()
+                .or_else(|| plan.finding.as_ref().map(|finding| format!("the target {finding}"))),
             locked_until: plan.locks.map(|locks| date::iso(locks.until)),
             include_archived: plan.includes_archived,
             verified: plan.verified.map(date::iso),
