@@ -46,6 +46,7 @@ mod secret;
 mod serve;
 mod settings;
 mod site;
+mod stall;
 mod status;
 mod temporary;
 mod terminal;

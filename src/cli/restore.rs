@@ -14,6 +14,7 @@ use super::progress::ProgressLine;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
+use super::stall::AwaitedJob;
 use super::terminal::Lines;
 use super::trash::split_place;
 use crate::cli::human;
@@ -25,7 +26,6 @@ use holdall_front::api::admin::recovery::wire::NewRestore;
 use holdall_front::api::admin::recovery::wire::RestoreDocument;
 use holdall_front::api::admin::recovery::wire::RestoreList;
 use holdall_front::api::admin::recovery::wire::RestorePreview;
-use holdall_front::api::admin::wire::Job;
 use holdall_store::recovery::restore::add_counts;
 
 /// Keys of each kind that the plan names.
@@ -250,7 +250,7 @@ pub(super) fn follow(
         "The restore {} is running. It continues if you interrupt this command; `holdall restore list` shows it.",
         restore.id
     );
-    let (progress, mut obstacle) = (ProgressLine::start("Restoring"), None);
+    let (progress, mut awaited) = (ProgressLine::start("Restoring"), AwaitedJob::new("restore"));
     while restore.state == "running" {
         timer::block_for(POLL);
         restore = remote.get(&format!("/admin/v1/restores/{}", restore.id))?;
@@ -259,7 +259,7 @@ pub(super) fn follow(
             keys,
             &format!("{} keys checked, {} restored", restore.counts.keys, restore.counts.restored),
         );
-        report_obstacle(remote, "restore", &mut obstacle)?;
+        awaited.look(remote, restore.counts.keys + restore.counts.bytes)?;
     }
     let (mut text, counts) = (Lines::default(), restore.counts);
     if restore.error.is_none() {
@@ -286,28 +286,6 @@ pub(super) fn follow(
         }
         None => Ok(()),
     }
-}
-
-/// Says once why a job does not advance. Returns the job.
-pub(super) fn report_obstacle(
-    remote: &mut AdminClient,
-    name: &str,
-    last: &mut Option<String>,
-) -> anyhow::Result<Job> {
-    let job: Job = remote.get(&format!("/admin/v1/jobs/{name}"))?;
-    let obstacle = match job.state.as_str() {
-        "paused" => Some(format!("the job {name} is paused; `holdall job resume {name}` continues it")),
-        "failed" => job
-            .last_error
-            .as_ref()
-            .map(|error| format!("the job {name} tries again after this error: {error}")),
-        _ => None,
-    };
-    if let Some(obstacle) = obstacle.filter(|obstacle| last.as_ref() != Some(obstacle)) {
-        say_aside!("holdall: {obstacle}");
-        *last = Some(obstacle);
-    }
-    Ok(job)
 }
 
 /// Quotes a word for a shell, if it needs that.

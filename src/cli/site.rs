@@ -15,7 +15,7 @@ use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
 use super::restore::POLL;
-use super::restore::report_obstacle;
+use super::stall::AwaitedJob;
 use super::terminal::Lines;
 use crate::cli::human;
 use crate::cli::terminal::say_aside;
@@ -129,10 +129,10 @@ fn warning(remote: &mut AdminClient, action: &str) -> anyhow::Result<String> {
 /// Waits until the standby has all data, or is no standby any more.
 fn await_copy(remote: &mut AdminClient, mut site: SiteDocument) -> anyhow::Result<SiteDocument> {
     say_aside!("Copying. A new standby first restarts, so one error of the connection is normal.");
-    let (progress, mut obstacle) = (ProgressLine::start("Copying"), None);
+    let (progress, mut awaited) = (ProgressLine::start("Copying"), AwaitedJob::new("site"));
     while !site.complete && site.standby.is_some() {
         timer::block_for(POLL);
-        let job = report_obstacle(remote, "site", &mut obstacle)?;
+        let job = awaited.look(remote, 0)?;
         let text = format!("{} rows compared, {} sent", job.done_items, human::size(job.done_bytes));
         progress.report_share(job.done_items, job.total_items, &text);
         site = remote.get("/admin/v1/site")?;

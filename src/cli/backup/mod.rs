@@ -21,8 +21,8 @@ use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::restore::POLL;
 use super::restore::follow;
-use super::restore::report_obstacle;
 use super::secret;
+use super::stall::AwaitedJob;
 use super::terminal::Lines;
 use super::terminal::say_aside;
 use crate::cli::human;
@@ -327,13 +327,16 @@ fn remove(
 }
 
 fn create(remote: &mut AdminClient, options: &RemoteArgs, request: &NewBackup) -> anyhow::Result<()> {
-    let (mut plan, mut obstacle) =
-        (remote.change::<BackupPlanDocument>("POST", "/admin/v1/backups", Some(request))?, None);
+    let (mut plan, mut awaited) = (
+        remote.change::<BackupPlanDocument>("POST", "/admin/v1/backups", Some(request))?,
+        AwaitedJob::new("backup"),
+    );
     let progress = ProgressLine::start("Backing up");
     while plan.requested {
         timer::block_for(POLL);
-        let job = report_obstacle(remote, "backup", &mut obstacle)
-            .context("the backup continues when the server runs again")?;
+        let job = awaited
+            .look(remote, 0)
+            .context("the backup is not complete, but continues while the server runs")?;
         progress.report_share(
             job.done_bytes,
             job.total_bytes,

@@ -1,5 +1,6 @@
 //! Waiting for the end of a drain or rebalance: a progress bar on a terminal, otherwise lines of text.
 
+use std::collections::HashMap;
 use std::io::IsTerminal as _;
 use std::time::Duration;
 use std::time::Instant;
@@ -11,6 +12,7 @@ use super::obstacle::RepairWatch;
 use crate::cli::human;
 use crate::cli::progress;
 use crate::cli::remote::AdminClient;
+use crate::cli::stall::Stall;
 use crate::cli::terminal::say_aside;
 use holdall_core::base::printable;
 use holdall_core::sys::timer;
@@ -34,7 +36,7 @@ const IDLE: &str = "waits for its next pass; `holdall status` shows what is left
 /// command does not stop the server's work.
 ///
 /// The wait for a new volume also ends when the repair has done what it can, and then returns the obstacle. The wait for a
-/// drain only names the obstacle, because its end means that the volume may be removed.
+/// drain only names the obstacle, because its end means that the volume may be removed. Both fail if their job stalls.
 pub(super) fn until_done(
     remote: &mut AdminClient,
     mut labelled: LabelledVolume,
@@ -42,7 +44,7 @@ pub(super) fn until_done(
 ) -> anyhow::Result<(LabelledVolume, Option<RepairObstacle>)> {
     let (mut display, mut watch) = (ProgressDisplay::new(is_quiet), RepairWatch::default());
     let path = format!("/admin/v1/volumes/{}", labelled.volume.id);
-    let mut answered = timer::now();
+    let (mut answered, mut stalls) = (timer::now(), HashMap::<String, Stall>::new());
     while let Some(progress) = labelled.volume.progress.as_ref().filter(|progress| !progress.done) {
         let mut obstacle = None;
         if progress.job == "repair" {
@@ -62,6 +64,7 @@ pub(super) fn until_done(
             obstacle = status.ok().and_then(|status| RepairObstacle::of_drain(status.reasons));
         }
         display.show(progress, obstacle.as_ref());
+        note_stall(stalls.entry(progress.job.clone()).or_default(), progress, obstacle)?;
         timer::block_for(POLL_INTERVAL);
         match remote.get(&path) {
             Ok(now) => (labelled, answered) = (now, timer::now()),
@@ -72,6 +75,22 @@ pub(super) fn until_done(
     }
     display.end();
     Ok((labelled, None))
+}
+
+/// Fails if the job has been failing or obstructed for too long.
+fn note_stall(
+    stall: &mut Stall,
+    progress: &Progress,
+    obstacle: Option<RepairObstacle>,
+) -> anyhow::Result<()> {
+    let failure = match (progress.state.as_str(), obstacle) {
+        ("running" | "paused", _) => None,
+        (_, Some(obstacle)) => Some(obstacle.to_string()),
+        (state, None) => (state == "failed").then(|| "its steps fail".to_owned()),
+    };
+    // Each pass counts its bytes from zero, but has fewer left.
+    let advance = progress.left_bytes.map_or(progress.done_bytes, |left| u64::MAX - left);
+    stall.note(&progress.job, failure.as_deref(), advance)
 }
 
 struct ProgressDisplay {
