@@ -8,6 +8,7 @@ import checks
 from checks import equal
 from checks import http
 from checks import true
+from place import JSON
 from place import Place
 from place import call
 from place import check
@@ -21,6 +22,7 @@ from record import with_md5
 from versions import ask
 
 import server as holdall
+from s3 import Client
 from s3 import Interrupted
 
 TAGS = b"<Tagging><TagSet><Tag><Key>colour</Key><Value>red</Value></Tag></TagSet></Tagging>"
@@ -218,6 +220,29 @@ def repeated_after_failover(_: None) -> None:
             repeat(first)
         rename = {"x-amz-rename-source": "later/log", "x-amz-client-token": "once"}
         equal(second.client().request("PUT", "/photos/later/log.1", {"renameObject": ""}, b"", rename)[0], 403, "the retired site")
+
+
+@check("a handover moves the mail that waits for its relay")
+def mail_in_handover(_: None) -> None:
+    def waiting(place: Place, method: str = "GET", path: str = "", body: bytes = b"") -> int:
+        admin = Client(place.server.admin_port, holdall.ACCESS_KEY, holdall.SECRET_KEY)
+        return int(json.loads(admin.request(method, f"/admin/v1/mail{path}", None, body, JSON)[2])["waiting"])
+
+    with scratch() as (folder, ends):
+        first, second = Place(folder / "first", ends), Place(folder / "second", ends)
+        relay = {"HOLDALL_MAIL_SERVER": f"smtp+plain://127.0.0.1:{holdall.free_port()}", "HOLDALL_MAIL_FROM": "files@example.com",
+                 "HOLDALL_CONSOLE_URL": "https://files.example.com"}
+        started(first, **relay)
+        second.server.start()
+        first.type(f"holdall site add {second.admin_url}")
+        equal(waiting(first, "POST", "/test", b'{"to": "ann@example.com"}'), 1, "the queue of the primary")
+        second.type("holdall site promote")
+        equal((waiting(first), waiting(second)), (0, 1), "the queues after the handover")
+        true("1 mail waits" in second.type("holdall status", code=1), "the status without a relay")
+        second.server.stop()
+        second.server.settings |= relay
+        second.server.start()
+        until("an attempt of the new primary", lambda: "the job mail failed" in second.shell("holdall status").stdout)
 
 
 @check("a standby gets all but a damaged object, and does not confirm its completion")

@@ -160,6 +160,13 @@ impl<'a> MailQueue<'a> {
         Ok(rows.into_iter().map(open).collect())
     }
 
+    /// Returns the number of mails that should still be sent.
+    pub async fn count_unexpired(self) -> Result<u64, Error> {
+        let rows =
+            self.store.metadata.scan::<QueuedMail>(SystemRow::Mail.row(), None, 2 * WAITING_MAX).await?;
+        Ok(rows.iter().filter(|(_, row)| row.record.expires > self.store.now()).count() as u64)
+    }
+
     /// Begins an attempt. Returns `false` if the row has changed since it was read.
     pub async fn claim(self, mail: &mut WaitingMail) -> Result<bool, Error> {
         mail.record.attempts = mail.record.attempts.saturating_add(1);

@@ -70,6 +70,9 @@ pub(super) async fn survey(state: &AdminState, names_objects: bool) -> Result<Fu
         if let Some(store) = &store {
             let report = super::recovery::report(store, &status.jobs, &mut survey).await;
             recovery = survey.tolerate(ComponentKind::Site, report);
+            let unsent = survey
+                .tolerate(ComponentKind::Deployment, mail_without_relay(store).await.map_err(Into::into));
+            survey.add_problems(ComponentKind::Deployment, "", unsent.flatten());
         }
     } else {
         survey.report(ComponentKind::Data, "", Evidence::Missing(None), None);
@@ -219,6 +222,17 @@ pub(super) fn is_root(sender: Sender<'_>) -> bool {
                 && context.permissions.sessions.is_empty()
         }
     }
+}
+
+/// Returns a reason if mail waits on a server that has no relay, for example after a handover.
+async fn mail_without_relay(store: &Store) -> Result<Option<String>, store::Error> {
+    let queue = store.mail();
+    if queue.site().is_some() || queue.is_held().await? {
+        return Ok(None);
+    }
+    let count = queue.count_unexpired().await?;
+    let waiting = health::count(count, "mail waits", "mails wait");
+    Ok((count > 0).then(|| format!("{waiting}, but this server sends none: set mail.server and mail.from")))
 }
 
 /// Returns the ARN and a reason for each target that has lost events in the last day.

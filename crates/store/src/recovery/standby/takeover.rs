@@ -7,14 +7,18 @@ use super::message::SiteReply;
 use super::message::SiteRequest;
 use super::send::SiteSession;
 use crate::meta::Row;
+use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
+use crate::meta::keys;
 use crate::meta::keys::CopyKind;
 use crate::meta::keys::DataRow;
 use crate::meta::keys::SystemRow;
 use crate::meta::keys::recovery;
 use crate::meta::records::ArchiveDeleteTask;
 use crate::meta::records::DeclinedHandover;
+use crate::meta::records::QueuedMail;
+use crate::meta::records::Record;
 use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
 use crate::recovery::Recovery as _;
@@ -103,15 +107,19 @@ impl Sites<'_> {
         Ok(())
     }
 
-    /// Adds work that waited on the primary to the queues of this site: changes for replication, and deletions in the archive.
+    /// Adds work that waited on the primary to the queues of this site: changes for replication, deletions in the archive, and mail.
     pub(super) async fn add_unreplicated(self, rows: &[Row]) -> Result<(), Error> {
-        let (deletions, events): (Vec<_>, Vec<_>) =
-            rows.iter().partition(|row| DataRow::of(&row.key) == Some(DataRow::ArchiveDeletion));
-        for row in deletions {
-            self.store.put_row(row.key.clone(), &row.decode::<ArchiveDeleteTask>()?.record).await?;
+        let mut events = Vec::new();
+        for row in rows {
+            if DataRow::of(&row.key) == Some(DataRow::ArchiveDeletion) {
+                self.store.put_row(row.key.clone(), &row.decode::<ArchiveDeleteTask>()?.record).await?;
+            } else if SystemRow::of(&row.key) == Some(SystemRow::Mail) {
+                self.store.put_row(row.key.clone(), &row.decode::<QueuedMail>()?.record).await?;
+            } else {
+                events.push(row.decode::<DetailedEvent>()?.record);
+            }
         }
-        let events = events.iter().map(|row| row.decode::<DetailedEvent>().map(|row| row.record));
-        RowWriter { store: self.store }.append_events(&events.collect::<Result<Vec<_>, _>>()?).await
+        RowWriter { store: self.store }.append_events(&events).await
     }
 
     /// Drops the deletions that wait for the archive.
@@ -156,16 +164,17 @@ impl SiteSession {
                 self.move_unreplicated(store, &queue).await?;
             }
         }
-        self.move_archive_deletions(store).await?;
+        self.move_queue::<ArchiveDeleteTask>(store, keys::archive_delete_tasks()).await?;
+        self.move_queue::<QueuedMail>(store, SystemRow::Mail.row()).await?;
         store.sites().note_handover(Some(term)).await?;
         let sequencer = store.job_state().last_sequencer().await?;
         self.send(store, SiteRequest::HandOver { sequencer }).await.map(drop)
     }
 
-    /// Sends the deletions that wait for the archive. Only a primary does them.
-    async fn move_archive_deletions(&self, store: &Store) -> Result<(), RecoveryError> {
+    /// Sends the tasks of a queue that only a primary works on.
+    async fn move_queue<R: Record>(&self, store: &Store, queue: RowKey) -> Result<(), RecoveryError> {
         loop {
-            let tasks = store.archive_queue().discards(None, EVENTS_OF_COMMIT).await?;
+            let tasks = store.metadata.scan::<R>(queue.clone(), None, EVENTS_OF_COMMIT).await?;
             if tasks.is_empty() {
                 return Ok(());
             }
