@@ -133,10 +133,22 @@ impl World<'_> {
 
     pub fn back_up(&mut self) -> Played {
         let (plan, location) = self.add_backup_plan()?;
+        self.hide_backups(&location)?;
         // With `force`, the archive releases its content, so that it is empty at the end of the run.
         self.command(0, "DELETE", &format!("backups/{plan}?force=true"), &Value::Null)?;
         self.model.backup = Some((location, self.model.buckets.clone()));
         Ok(true)
+    }
+
+    /// Hides the backups in a target until the status reports that.
+    fn hide_backups(&mut self, location: &str) -> Result<(), String> {
+        let [manifests, hidden] = ["backups", "hidden"].map(|name| std::path::Path::new(location).join(name));
+        std::fs::rename(&manifests, &hidden).unwrap();
+        self.command(0, "POST", "jobs/backup/start", &Value::Null)?;
+        let is_reported = |status: &Value| status["reasons"].to_string().contains("has no backup any more");
+        let reported = self.time.until(|| require(self.sites[0].ask("status")?, is_reported));
+        std::fs::rename(hidden, manifests).unwrap();
+        reported.map(drop)
     }
 
     /// Adds a backup plan and waits for its first backup. Returns its id and its location.

@@ -204,7 +204,7 @@ impl Backups<'_> {
             repository.files.delete_tombstones(plan).await?;
         }
         repository.raise_format().await?;
-        repository.remove_known_damage().await?;
+        let was_damaged = repository.remove_known_damage().await?;
         let created = self.create(&repository, origin, throttle).await;
         disks::keep_witnesses(plan, repository.witnesses.as_deref());
         if created.is_err() && repository.witnesses.is_some() {
@@ -227,10 +227,13 @@ impl Backups<'_> {
         (plan.begins_branch, plan.finding) = (false, None);
         let time = manifest.summary.time;
         // Older backups stay while the new one is damaged.
-        if plan.is_verification_due(time) {
+        if was_damaged || plan.is_verification_due(time) {
             plan.verified = None;
             repository.verify_and_remove(&manifest.summary.id).await?;
             plan.verified = Some(time);
+        }
+        if was_damaged {
+            repository.files.delete(verify::DAMAGE_MARK).await?;
         }
         repository.files.end_on_pool(plan).await?;
         plan.last_repository.clone_from(&repository.salt);

@@ -432,6 +432,26 @@ async fn what_happens_to_a_target_is_reported_until_the_next_backup() {
             back_up().await;
             assert_eq!(problem().await, "");
         }
+        // A damaged manifest hides the damage of a part from the repair.
+        std::fs::write(first(first(root.join("parts"))), "damage").unwrap();
+        repository.verify(&repository.manifest(None).await.unwrap(), false).await.unwrap();
+        std::fs::write(
+            root.join("backups").join(repository.backup_ids().await.unwrap().pop().unwrap()),
+            "damage",
+        )
+        .unwrap();
+        back_up().await;
+        assert!(problem().await.contains("is damaged; it belongs to bucket/key"));
+        back_up().await;
+        assert_eq!(problem().await, "");
+        assert_eq!(
+            repository.verify(&repository.manifest(None).await.unwrap(), false).await.unwrap().damaged,
+            0
+        );
+
+        repository.claim("another deployment", true).await.unwrap();
+        assert!(problem().await.contains("another deployment"));
+        repository.claim(&backups.deployment().await.unwrap(), true).await.unwrap();
         let newest = repository.backup_ids().await.unwrap().pop().unwrap();
         for file in [root.join("holdall-backup.json"), root.join("backups").join(&newest)] {
             let sound = std::fs::read(&file).unwrap();

@@ -101,16 +101,17 @@ impl Repository {
     }
 
     /// Deletes the damaged files of the newest backup, if a verification has found some. The next backup then writes them again.
-    pub(super) async fn remove_known_damage(&self) -> Result<(), RecoveryError> {
+    /// Returns whether there was damage. A damaged list of files can hide further ones, so that backup must be verified too.
+    pub(super) async fn remove_known_damage(&self) -> Result<bool, RecoveryError> {
         if !self.files.has(DAMAGE_MARK).await? {
-            return Ok(());
+            return Ok(false);
         }
         match self.manifest(None).await {
             Ok(manifest) => drop(self.read_all(&manifest, true).await?),
             Err(RecoveryError::Store(error)) => return Err(error.into()),
             Err(_) => {}
         }
-        Ok(self.files.delete(DAMAGE_MARK).await?)
+        Ok(true)
     }
 
     /// Fails if a backup has damaged files, and deletes them.

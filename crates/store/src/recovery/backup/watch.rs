@@ -92,9 +92,13 @@ impl Backups<'_> {
 
     async fn examine_repository(self, plan: &BackupPlan) -> Result<Option<&'static str>, RecoveryError> {
         let repository = self.open(plan).await?;
+        repository.check_owner(&self.deployment().await?).await?;
         let ids = repository.backup_ids().await?;
-        // Several disks can take turns at one path.
-        let last = plan.last.as_ref().filter(|_| plan.last_repository == repository.salt);
+        // Several disks can take turns at one path. Earlier releases did not record which one had the last backup.
+        let last = plan
+            .last
+            .as_ref()
+            .filter(|_| plan.last_repository.is_empty() || plan.last_repository == repository.salt);
         Ok(if ids.is_empty() {
             Some("has no backup any more")
         } else if last.is_some_and(|last| !ids.contains(&last.id)) {
