@@ -240,7 +240,7 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
             done(&new, "has replaced the old volume")?;
             let Volumes { volumes } = remote.get("/admin/v1/volumes")?;
             volumes.iter().filter(|volume| volume.id == old && !is_json).for_each(report_drain);
-            obstacle.as_ref().map_or(Ok(()), report_obstacle)
+            obstacle.map_or(Ok(()), |obstacle| report_obstacle(&obstacle, &new.volume))
         }
     }
 }
@@ -263,10 +263,10 @@ fn report_drain(Volume { id, path, .. }: &Volume) {
 /// Maximum time for the reply to a replacement, before which the server lists the directories of all volumes.
 const LISTING_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(6 * 3600);
 
-/// Says what is left to do after a replacement. Unreadable data and a missing replica are errors, so that a script gives up no
+/// Says what is left to do after a replacement. Unreadable data, a missing replica and a failed `new` volume are errors, so that a script gives up no
 /// further volume.
-fn report_obstacle(obstacle: &RepairObstacle) -> anyhow::Result<()> {
-    if matches!(obstacle, RepairObstacle::Unreadable(_) | RepairObstacle::MissingReplica) {
+fn report_obstacle(obstacle: &RepairObstacle, new: &Volume) -> anyhow::Result<()> {
+    if !matches!(obstacle, RepairObstacle::Unavailable(paths) if !paths.contains(&new.path)) {
         bail!("the repair is not complete: {obstacle}");
     }
     say_aside!("The repair is not complete: {obstacle}.");

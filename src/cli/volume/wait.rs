@@ -17,6 +17,7 @@ use crate::cli::terminal::say_aside;
 use holdall_core::base::printable;
 use holdall_core::sys::timer;
 use holdall_front::api::admin::labels::LabelledVolume;
+use holdall_front::api::admin::wire::Job;
 use holdall_front::api::admin::wire::Progress;
 use holdall_front::api::admin::wire::Status;
 
@@ -64,7 +65,7 @@ pub(super) fn until_done(
             obstacle = status.ok().and_then(|status| RepairObstacle::of_drain(status.reasons));
         }
         display.show(progress, obstacle.as_ref());
-        note_stall(stalls.entry(progress.job.clone()).or_default(), progress, obstacle)?;
+        note_stall(remote, stalls.entry(progress.job.clone()).or_default(), progress, obstacle)?;
         timer::block_for(POLL_INTERVAL);
         match remote.get(&path) {
             Ok(now) => (labelled, answered) = (now, timer::now()),
@@ -79,6 +80,7 @@ pub(super) fn until_done(
 
 /// Fails if the job has been failing or obstructed for too long.
 fn note_stall(
+    remote: &mut AdminClient,
     stall: &mut Stall,
     progress: &Progress,
     obstacle: Option<RepairObstacle>,
@@ -86,7 +88,10 @@ fn note_stall(
     let failure = match (progress.state.as_str(), obstacle) {
         ("running" | "paused", _) => None,
         (_, Some(obstacle)) => Some(obstacle.to_string()),
-        (state, None) => (state == "failed").then(|| "its steps fail".to_owned()),
+        ("failed", None) => {
+            remote.get::<Job>(&format!("/admin/v1/jobs/{}", progress.job)).ok().and_then(|job| job.last_error)
+        }
+        _ => None,
     };
     // Each pass counts its bytes from zero, but has fewer left.
     let advance = progress.left_bytes.map_or(progress.done_bytes, |left| u64::MAX - left);

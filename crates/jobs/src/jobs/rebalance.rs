@@ -58,8 +58,17 @@ pub struct RebalanceJob {
     census_started: Instant,
     /// True if the last pass could not move all copies.
     has_unmoved: bool,
-    /// Number of passes in a row that have moved nothing, and have left surplus files.
+    /// Number of passes in a row that have moved nothing, and have left files behind.
     fruitless_passes: u32,
+}
+
+/// A reason why files stay on a volume that is drained.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum DrainHindrance {
+    /// A blob cannot be read, or its home volumes refuse it.
+    Unmovable,
+    /// A blob is complete on its home volumes, and none of its other files was deleted.
+    Undeletable,
 }
 
 enum Phase {
@@ -74,8 +83,8 @@ enum Phase {
         waiting: Vec<(BlobId, Option<BlobLocation>)>,
         moved: u64,
         unmoved: u64,
-        /// True if a blob was complete on its home volumes, and none of its other files was deleted.
-        has_surplus: bool,
+        /// The worst reason why a blob was not moved.
+        hindrance: Option<DrainHindrance>,
     },
 }
 
@@ -166,7 +175,7 @@ impl RebalanceJob {
         let mut next = Box::new(self.store.maintenance().begin_census());
         let total_items = census.misplaced() + next.balance_after(&census);
         if total_items == 0 {
-            self.note_drain(false, control);
+            self.note_drain(None, control);
             return Ok(Step::Idle);
         }
         tracing::info!(
@@ -182,35 +191,45 @@ impl RebalanceJob {
             waiting: Vec::new(),
             moved: 0,
             unmoved: 0,
-            has_surplus: false,
+            hindrance: None,
         };
         Ok(Step::Busy)
     }
 
-    /// Reports a drain that makes no progress in a second pass, because files cannot be deleted.
-    fn note_drain(&mut self, is_fruitless: bool, control: &JobControl) {
+    /// Reports a drain that makes no progress in a second pass.
+    fn note_drain(&mut self, hindrance: Option<DrainHindrance>, control: &JobControl) {
         let drained = self.store.volumes().list().into_iter().find(|it| it.state == VolumeState::Draining);
-        self.fruitless_passes = if is_fruitless && drained.is_some() { self.fruitless_passes + 1 } else { 0 };
+        self.fruitless_passes =
+            if hindrance.is_some() && drained.is_some() { self.fruitless_passes + 1 } else { 0 };
         control.set_obstacle(drained.filter(|_| self.fruitless_passes > 1).map(|volume| {
             let path = volume.path.display();
-            format!("files cannot be deleted from {path}, which is being drained; check its permissions and whether it is read-only")
+            let (action, advice) = match hindrance {
+                Some(DrainHindrance::Undeletable) => {
+                    ("deleted", "check its permissions and whether it is read-only")
+                }
+                _ => ("moved", "check that they are readable, and that the other volumes can be written"),
+            };
+            format!("files cannot be {action} from {path}, which is being drained; {advice}")
         }));
     }
 
     async fn move_batch(&mut self, control: &JobControl) -> Result<Step, Error> {
-        let Phase::Moving { census, shard, waiting, moved, unmoved, has_surplus } = &mut self.phase else {
+        let Phase::Moving { census, shard, waiting, moved, unmoved, hindrance } = &mut self.phase else {
             return Ok(Step::Idle);
         };
         if waiting.is_empty() {
             if *shard == SHARDS {
                 self.has_unmoved = *unmoved > 0;
-                let (moved, unmoved, has_surplus) = (*moved, *unmoved, *has_surplus);
+                let (moved, unmoved, hindrance) = (*moved, *unmoved, *hindrance);
                 tracing::info!(
                     moved,
                     left = unmoved,
                     "finished moving copies to the volumes where they belong"
                 );
-                self.note_drain(moved == 0 && has_surplus, control);
+                // Shards that are too many for the remaining volumes leave through the job `recode`.
+                let awaits_recode = hindrance == Some(DrainHindrance::Unmovable)
+                    && !self.store.maintenance().recodes(None, 1).await?.is_empty();
+                self.note_drain(hindrance.filter(|_| moved == 0 && !awaits_recode), control);
                 // A new census checks the result. Another job may also have deleted the surplus files.
                 self.phase = Phase::Resting;
                 if moved > 0 || self.fruitless_passes == 1 {
@@ -245,10 +264,11 @@ impl RebalanceJob {
                 RepairOutcome::Healthy if repaired.copies + repaired.removed + repaired.quarantined > 0 => {
                     *moved += 1
                 }
-                outcome => {
-                    (*unmoved, *has_surplus) =
-                        (*unmoved + 1, *has_surplus || outcome == RepairOutcome::Healthy)
+                RepairOutcome::Locked => *unmoved += 1,
+                RepairOutcome::Healthy => {
+                    (*unmoved, *hindrance) = (*unmoved + 1, Some(DrainHindrance::Undeletable))
                 }
+                _ => (*unmoved, *hindrance) = (*unmoved + 1, Some(DrainHindrance::Unmovable).max(*hindrance)),
             }
         }
         waiting.truncate(waiting.len() - batch.len());
