@@ -469,6 +469,11 @@ def read_only_disk(_: None) -> None:
             place.server.start()
             equal(len(ask(place.client(), "GET", "/photos/file")[1]), 500_000, f"the length after {recovery}")
             place.server.stop()
+        # Once it is writable, it could have been used with its earlier replica.
+        subprocess.run(["mount", "-o", "remount,bind,rw", failed], check=True)
+        true("choose a side" in place.type("holdall check $VOLUMES", code=2), "the refusal")
+        place.type(f"holdall metadata adopt --from {writable} --yes $VOLUMES")
+        place.server.start()
 
 
 if __name__ == "__main__":

@@ -7,8 +7,9 @@ use std::sync::Arc;
 
 use super::vote::record_recovery;
 use crate::server::Error;
-use crate::server::diverged::is_diverged;
+use crate::server::diverged::PresentVolume;
 use crate::server::observe::absolute_path;
+use crate::server::observe::is_read_only;
 use crate::server::ownership::check_user;
 use crate::server::ownership::would_spoil_lock;
 use crate::server::plan_error::PlanError;
@@ -21,11 +22,11 @@ use holdall_core::sys::clock::SystemClock;
 use holdall_core::sys::disk::Disk;
 use holdall_core::sys::disk::FileLock;
 use holdall_core::sys::disk::RealDisk;
-use holdall_core::sys::disk::check_writable;
 use holdall_engines::volume::Roster;
 use holdall_engines::volume::RosterMember;
 use holdall_engines::volume::Volume;
 use holdall_engines::volume::VolumeErrorKind;
+use holdall_engines::volume::VolumeIdentity;
 use holdall_engines::volume::VolumeState;
 use holdall_store::store::METADATA;
 
@@ -65,13 +66,8 @@ impl LockedDeployment {
 
     /// Returns a roster of the present volumes, if none has one.
     fn new_roster(&self, votes: impl Fn(VolumeId) -> bool) -> Result<Roster, Error> {
-        let member = |volume: &Arc<Volume>| {
-            let (path, size) = (volume.root().to_owned(), volume.space()?.total_bytes);
-            Ok(RosterMember {
-                metadata: votes(volume.id()),
-                ..RosterMember::new(volume.id(), path, size, SystemClock.now())
-            })
-        };
+        let member =
+            |volume: &Arc<Volume>| Ok(RosterMember { metadata: votes(volume.id()), ..new_member(volume)? });
         let mut roster =
             Roster::forming(self.deployment, self.volumes.iter().map(member).collect::<Result<_, Error>>()?);
         // From its first revision on, the absent volumes must see another branch in it.
@@ -151,8 +147,14 @@ impl LockedDeployment {
     }
 }
 
-fn is_read_only(root: &Path) -> bool {
-    check_writable(root).is_err_and(|error| error.kind() == io::ErrorKind::ReadOnlyFilesystem)
+/// Returns the roster entry of a volume that no roster has.
+fn new_member(volume: &Volume) -> Result<RosterMember, Error> {
+    Ok(RosterMember::new(
+        volume.id(),
+        volume.root().to_owned(),
+        volume.space()?.total_bytes,
+        SystemClock.now(),
+    ))
 }
 
 /// Volumes found so far.
@@ -229,12 +231,13 @@ impl VolumeSearch {
             Some(RosterCopy { path: volume.root(), volume: Some(volume.id()), roster: roster.as_ref()? })
         });
         let valid = valid_roster::choose(&Vec::from_iter(copies))?;
-        let roster = valid.map(|valid| with_all_members(valid, &rosters));
+        let roster = valid.map(|valid| with_all_members(valid, &volumes, &rosters)).transpose()?;
         let mut replicas = Vec::new();
         for volume in &volumes {
             replicas.extend(replica_of(disk.as_ref(), volume.root())?);
         }
-        let diverged = valid.iter().flat_map(|valid| find_diverged(valid, &volumes, &rosters)).collect();
+        let diverged =
+            valid.iter().flat_map(|valid| find_diverged(valid, &volumes, &rosters, &replicas)).collect();
         let Some(deployment) = volumes.first().map(|volume| volume.deployment()) else {
             let given: Vec<String> = given.iter().map(|path| path.display().to_string()).collect();
             let given = given.join(", ");
@@ -271,8 +274,12 @@ impl VolumeSearch {
     }
 }
 
-/// Returns the valid roster with the members that were added on other branches, so that a recovery locks none of them out.
-fn with_all_members(valid: &Roster, copies: &[Option<Roster>]) -> Roster {
+/// Returns the valid roster with the members that were added on other branches or have no roster, so that a recovery locks none of them out.
+fn with_all_members(
+    valid: &Roster,
+    volumes: &[Arc<Volume>],
+    copies: &[Option<Roster>],
+) -> Result<Roster, Error> {
     let mut all = valid.clone();
     let branches = copies.iter().flatten().filter(|copy| copy.recoveries != valid.recoveries);
     for member in branches.flat_map(Roster::belonging) {
@@ -282,16 +289,32 @@ fn with_all_members(valid: &Roster, copies: &[Option<Roster>]) -> Roster {
             all.members.push(RosterMember { metadata: false, place, ..member.clone() });
         }
     }
-    all
+    for (volume, copy) in volumes.iter().zip(copies) {
+        if copy.is_none() && all.member(volume.id()).is_none() {
+            all.members.push(new_member(volume)?);
+        }
+    }
+    Ok(all)
 }
 
 fn find_diverged(
     valid: &Roster,
     volumes: &[Arc<Volume>],
     copies: &[Option<Roster>],
+    replicas: &[PathBuf],
 ) -> Vec<(VolumeId, PathBuf)> {
-    let is_on_other_branch =
-        |(volume, copy): &(&Arc<Volume>, &Option<Roster>)| is_diverged(valid, volume.id(), copy.as_ref());
+    let is_on_other_branch = |(volume, copy): &(&Arc<Volume>, &Option<Roster>)| {
+        let (root, disk) = (volume.root(), volume.disk().as_ref());
+        let needs_roster =
+            replicas.contains(&root.join(METADATA)) && !VolumeIdentity::has_earlier_format(disk, root);
+        PresentVolume {
+            id: volume.id(),
+            roster: copy.as_ref(),
+            needs_roster,
+            is_read_only: is_read_only(root),
+        }
+        .is_diverged(valid)
+    };
     let diverged = volumes.iter().zip(copies).filter(is_on_other_branch);
     diverged.map(|(volume, _)| (volume.id(), volume.root().to_owned())).collect()
 }

@@ -80,8 +80,11 @@ fn inspect(config: &Config, opened: &LockedDeployment, named: &str) -> Result<(S
     let is_named =
         |root: &Path, id: VolumeId| root == absolute_path(Path::new(named)) || id.to_string() == named;
     let found = opened.volumes.iter().find(|volume| is_named(volume.root(), volume.id()));
-    let volume =
-        found.ok_or_else(|| Error::Other(format!("{named} is not the path or id of a present volume")))?;
+    let reason = match opened.removed.contains(&absolute_path(Path::new(named))) {
+        true => "was removed or replaced; to use its replica, unmount the volumes that have recorded that",
+        false => "is not the path or id of a present volume",
+    };
+    let volume = found.ok_or_else(|| Error::Other(format!("{named} {reason}")))?;
     let mut findings = Findings::new(usize::MAX);
     let (readable, _) =
         replicas::open(&opened.replicas, opened.deployment, config.memory.cache_bytes(), &mut findings);

@@ -6,13 +6,30 @@
 use holdall_core::base::VolumeId;
 use holdall_engines::volume::Roster;
 
-/// Returns whether a present volume has missed a recovery, or took part in one that the valid roster lacks. `copy` is its own roster.
-pub(crate) fn is_diverged(valid: &Roster, volume: VolumeId, copy: Option<&Roster>) -> bool {
-    match valid.member(volume) {
-        Some(member) => {
-            member.belongs() && (member.diverged || copy.is_some_and(|copy| valid.is_forked_by(copy)))
+/// A volume that is present.
+pub(crate) struct PresentVolume<'a> {
+    pub(crate) id: VolumeId,
+    /// Its copy of the roster, if that is readable.
+    pub(crate) roster: Option<&'a Roster>,
+    /// `true` if it has a metadata replica, and a format that keeps a spare of the roster.
+    pub(crate) needs_roster: bool,
+    /// `true` if nothing on it can be overwritten or deleted.
+    pub(crate) is_read_only: bool,
+}
+
+impl PresentVolume<'_> {
+    /// Returns whether the volume has missed a recovery, took part in one that the valid roster lacks, or cannot prove otherwise.
+    pub(crate) fn is_diverged(&self, valid: &Roster) -> bool {
+        match (valid.member(self.id), self.roster) {
+            (Some(member), _) if !member.belongs() => false,
+            (Some(member), _) if member.diverged => true,
+            // A disk that was read-only during a recovery still has the earlier roster and replica.
+            (Some(_), Some(own)) => {
+                valid.is_forked_by(own) || (own.is_forked_by(valid) && !self.is_read_only)
+            }
+            (Some(_), None) => self.needs_roster,
+            // It was added on another branch, or was absent when an adoption wrote a new roster.
+            (None, own) => own.is_none_or(|own| own.recoveries != valid.recoveries),
         }
-        // It was added on another branch.
-        None => copy.is_some_and(|copy| copy.recoveries != valid.recoveries),
     }
 }

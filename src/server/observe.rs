@@ -15,6 +15,7 @@ use holdall_core::sys::disk::Disk;
 use holdall_core::sys::disk::FileSystemId;
 use holdall_core::sys::disk::MINIO;
 use holdall_core::sys::disk::RealDisk;
+use holdall_core::sys::disk::check_writable;
 use holdall_core::sys::disk::danger_inside;
 use holdall_core::sys::disk::is_on_pool;
 use holdall_core::sys::disk::is_on_root;
@@ -24,6 +25,7 @@ use holdall_engines::meta::is_blank_replica;
 use holdall_engines::volume::Roster;
 use holdall_engines::volume::Volume;
 use holdall_engines::volume::VolumeErrorKind;
+use holdall_engines::volume::VolumeIdentity;
 use holdall_engines::volume::is_foreign;
 use holdall_engines::volume::is_incidental;
 use holdall_store::store::METADATA;
@@ -95,7 +97,7 @@ pub(super) fn observe_all(disk: &Arc<dyn Disk>, given: &[PathBuf]) -> Result<Vec
                 let mut found = observe(disk, &path, false)?;
                 // The roster of an original says nothing about its copy.
                 if copy_of(&observed, &found).is_some() {
-                    found.roster = None;
+                    (found.roster, found.needs_roster) = (None, false);
                 }
                 observed.push(found);
             }
@@ -166,6 +168,11 @@ pub(super) fn check_outside_minio(given: &[PathBuf], plan: &Plan) -> Result<(), 
     }
 }
 
+/// Returns whether a directory is on a read-only file system.
+pub(crate) fn is_read_only(path: &Path) -> bool {
+    check_writable(path).is_err_and(|error| error.kind() == io::ErrorKind::ReadOnlyFilesystem)
+}
+
 /// Returns the absolute path without `.` components.
 pub(crate) fn absolute_path(path: &Path) -> PathBuf {
     std::path::absolute(path).unwrap_or_else(|_| path.to_owned()).components().collect()
@@ -178,6 +185,8 @@ fn observe(disk: &Arc<dyn Disk>, path: &Path, is_given: bool) -> Result<Observed
         state: DirectoryState::Missing,
         has_metadata: false,
         roster: None,
+        needs_roster: false,
+        is_read_only: is_read_only(path),
         on_root: is_on_root(path),
         file_system: FileSystemId::of(path),
     };
@@ -200,10 +209,11 @@ fn observe(disk: &Arc<dyn Disk>, path: &Path, is_given: bool) -> Result<Observed
             && (is_on_pool(path) || has_parts(disk.as_ref(), path).unwrap_or(false))
     };
     observed.has_metadata = names.iter().any(|name| name == METADATA) && !is_lost();
+    observed.needs_roster = observed.has_metadata && !VolumeIdentity::has_earlier_format(disk.as_ref(), path);
     observed.roster = match Roster::read(disk.as_ref(), path) {
         Err(error) if matches!(error.kind(), VolumeErrorKind::Newer(_)) => return Err(error.into()),
         Err(error) => {
-            tracing::error!(path = %path.display(), %error, "the roster of this volume cannot be read; it will be written again");
+            tracing::error!(path = %path.display(), %error, "the roster of this volume cannot be read");
             None
         }
         Ok(roster) => roster,

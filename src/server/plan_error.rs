@@ -85,8 +85,8 @@ pub enum PlanError {
     },
     /// The metadata was adopted or rebuilt while this volume was apart from others.
     #[error(
-        "the metadata was adopted or rebuilt while {} was apart from other volumes, so each side can have objects that the other \
-         does not know. Keep the files on all disks, and choose a side as docs/guides/recovery.md#a-disk-returns-after-a-recovery \
+        "the metadata was adopted or rebuilt while {} was apart from other volumes, or it has lost its roster. Each side can have \
+         objects that the other does not know. Keep the files on all disks, and choose a side as docs/guides/recovery.md#a-disk-returns-after-a-recovery \
          describes. Nothing was written",
         path.display()
     )]
@@ -149,7 +149,7 @@ pub enum PlanError {
     )]
     NoMetadata,
     /// Two volumes have metadata, and there is no roster to decide which one is current.
-    #[error("{} and {} both contain metadata; move the older of the two meta directories elsewhere", first.display(), other.display())]
+    #[error("{} and {} both contain metadata; no roster says which is current. Choose one with `holdall metadata adopt --from`, and name all volumes", first.display(), other.display())]
     TwoMetadata {
         /// First volume.
         first: PathBuf,

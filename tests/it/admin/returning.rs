@@ -85,16 +85,46 @@ fn a_replaced_volume_does_not_return_after_its_own_replica_was_adopted() {
 
 #[test]
 fn a_member_that_was_adopted_alone_is_refused_with_a_damaged_roster() {
-    let mut process = Process::start(3, &[]);
+    for (damaged, reason) in
+        [(&ROSTERS[..1], "rebuilt without the others"), (&ROSTERS, "missing or unreadable")]
+    {
+        let mut process = Process::start(3, &[]);
+        process.stop();
+        let [first, second, third] = [0, 1, 2].map(|number| process.volume(number));
+        adopt_alone(&process, &third, &[first, second]);
+        damaged.iter().for_each(|name| replace_file(&RealDisk, &third.join(name), b"damaged").unwrap());
+        assert!(process.resume(3, &[]).unwrap_err().contains("choose a side"));
+        hide(&third);
+        process.resume(2, &[]).unwrap();
+        show(&third);
+        wait_for("the refusal", || process.run(&["status"]).out.contains(reason));
+    }
+}
+
+#[test]
+fn a_second_adoption_takes_in_a_volume_that_no_roster_lists() {
+    let mut process = Process::start(2, &["--replicas", "1"]);
+    let keys = Vec::from_iter((0..12).map(|number| format!("/bucket/{number}")));
+    assert_eq!(process.s3().put("/bucket", "").status, 200);
+    keys.iter().for_each(|key| assert_eq!(process.s3().put(key, vec![7; 100_000]).status, 200));
     process.stop();
-    let [first, second, third] = [0, 1, 2].map(|number| process.volume(number));
-    adopt_alone(&process, &third, &[first, second]);
-    replace_file(&RealDisk, &third.join(ROSTERS[0]), b"damaged").unwrap();
-    assert!(process.resume(3, &[]).unwrap_err().contains("choose a side"));
-    hide(&third);
+    let [first, second] = [0, 1].map(|number| process.volume(number));
+    for volume in [&first, &second] {
+        ROSTERS.iter().for_each(|name| RealDisk.remove(&volume.join(name)).unwrap());
+    }
+    adopt_alone(&process, &first, &[]);
+    assert!(process.resume(2, &[]).unwrap_err().contains("choose a side"));
+    process.run_ok(&[
+        "metadata",
+        "adopt",
+        "--yes",
+        "--from",
+        argument(&first),
+        argument(&first),
+        argument(&second),
+    ]);
     process.resume(2, &[]).unwrap();
-    show(&third);
-    wait_for("the refusal", || process.run(&["status"]).out.contains("rebuilt without the others"));
+    keys.iter().for_each(|key| assert_eq!(process.s3().get(key).body.len(), 100_000));
 }
 
 #[test]

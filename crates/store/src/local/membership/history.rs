@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use super::METADATA;
 use crate::base::VolumeId;
 use crate::sys::disk::Disk;
 use crate::volume::Roster;
@@ -43,9 +44,18 @@ pub(super) fn check_history(
     match own {
         Some(own) if valid.is_forked_by(own) => Err(Divergence::RecoveredAlone),
         _ if valid.member(volume).is_some_and(|member| member.diverged) => Err(Divergence::MissedRecovery),
+        Some(own) if own.is_forked_by(valid) => Err(Divergence::MissedRecovery),
         Some(own) if own.revision > last_revision => Err(Divergence::NewerRoster),
         _ => Ok(()),
     }
+}
+
+/// Refuses a replica without a roster, unless an earlier release, which kept no spare of it, has last used the volume.
+pub(super) fn check_replica_is_known(disk: &dyn Disk, path: &Path) -> Result<(), Divergence> {
+    let is_unknown = Roster::read(disk, path).unwrap_or_default().is_none()
+        && disk.list(&path.join(METADATA)).is_ok()
+        && !VolumeIdentity::has_earlier_format(disk, path);
+    if is_unknown { Err(Divergence::NoRoster) } else { Ok(()) }
 }
 
 /// Like [`check_history`], for the removed volume at `path`. It must prove that it has missed no recovery.

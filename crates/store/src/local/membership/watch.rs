@@ -18,6 +18,7 @@ use crossbeam_channel::RecvTimeoutError;
 
 use super::Membership;
 use super::history::check_history;
+use super::history::check_replica_is_known;
 use super::metadata::replica_place;
 use crate::base::DeploymentId;
 use crate::base::Timestamp;
@@ -128,7 +129,9 @@ impl Membership {
             let started = slot.pool.start(move || {
                 let result = match present {
                     Some(volume) => check_present(&volume),
-                    None => reopen(disk, &path, id, deployment)
+                    None => check_replica_is_known(disk.as_ref(), &path)
+                        .map_err(|reason| reason.explain())
+                        .and_then(|()| reopen(disk, &path, id, deployment))
                         .map_or_else(VolumeCheck::Absent, |(volume, roster)| {
                             VolumeCheck::Returned(Box::new(volume), roster)
                         }),

@@ -78,6 +78,7 @@ async fn a_volume_that_cannot_take_a_replica_keeps_no_other_from_getting_one() {
     for (broken, other) in [(1, 2), (2, 1)] {
         let ward = Ward::new(3, 3).await;
         // A rebuild of the replica fails too.
+        #[expect(clippy::disallowed_methods, reason = "the files are obstacles, not data")]
         for name in ["meta", "meta.new"] {
             std::fs::write(ward.fixture.volumes[broken].root().join(name), "no directory").unwrap();
         }
