@@ -453,7 +453,7 @@ def restore_before_failover(_: None) -> None:
         true("the other site took over" in first.type("holdall site promote; holdall restore --list --json"), "the end of the restore")
 
 
-@check("a disk that has become read-only prevents no recovery of the metadata")
+@check("a recovery of the metadata refuses a read-only disk, and names the ways out")
 def read_only_disk(_: None) -> None:
     with scratch() as (folder, ends):
         place = Place(folder / "place", ends)
@@ -465,15 +465,12 @@ def read_only_disk(_: None) -> None:
             raise checks.Skipped("needs the permission to mount")
         ends.callback(lambda: subprocess.run(["umount", "--lazy", failed], check=True))
         for recovery in f"adopt --from {writable}", "rebuild --force":
-            place.type(f"holdall metadata {recovery} --yes $VOLUMES")
-            place.server.start()
-            equal(len(ask(place.client(), "GET", "/photos/file")[1]), 500_000, f"the length after {recovery}")
-            place.server.stop()
-        # Once it is writable, it could have been used with its earlier replica.
+            true("or unmount it" in place.type(f"holdall metadata {recovery} --yes $VOLUMES", code=1), f"the refusal of {recovery}")
+        equal(list(writable.glob("meta.*")), [], "the traces of the refusals")
         subprocess.run(["mount", "-o", "remount,bind,rw", failed], check=True)
-        true("choose a side" in place.type("holdall check $VOLUMES", code=2), "the refusal")
         place.type(f"holdall metadata adopt --from {writable} --yes $VOLUMES")
         place.server.start()
+        record.compare(place.client)
 
 
 if __name__ == "__main__":

@@ -33,7 +33,6 @@ mod tally;
 pub mod vote;
 
 use crate::server::Error;
-use crate::server::plan_error::PlanError;
 use holdall_core::config::Config;
 use holdall_core::sys::disk::advice_on_hidden_files;
 use holdall_engines::volume::Volume;
@@ -79,9 +78,7 @@ pub trait ProgressReporter: Sync {
 /// replica can be read completely.
 pub fn run(config: &Config, options: Options, progress: &dyn ProgressReporter) -> Result<Report, Error> {
     let opened = open::open(&config.storage.volumes)?;
-    if let Some((_, path)) = opened.diverged.first() {
-        return Err(PlanError::OtherHistory { path: path.clone() }.into());
-    }
+    opened.check_one_history()?;
     let mut findings = Findings::new(options.examples_max);
     for path in &opened.absent {
         findings.add(FindingKind::VolumeAbsent, || path.display().to_string());

@@ -9,10 +9,10 @@ use super::vote::record_recovery;
 use crate::server::Error;
 use crate::server::diverged::PresentVolume;
 use crate::server::observe::absolute_path;
-use crate::server::observe::is_read_only;
 use crate::server::ownership::check_user;
 use crate::server::ownership::would_spoil_lock;
 use crate::server::plan_error::PlanError;
+use crate::server::roster::read_first_release;
 use crate::server::valid_roster;
 use crate::server::valid_roster::RosterCopy;
 use holdall_core::base::DeploymentId;
@@ -22,6 +22,7 @@ use holdall_core::sys::clock::SystemClock;
 use holdall_core::sys::disk::Disk;
 use holdall_core::sys::disk::FileLock;
 use holdall_core::sys::disk::RealDisk;
+use holdall_core::sys::disk::check_writable;
 use holdall_engines::volume::Roster;
 use holdall_engines::volume::RosterMember;
 use holdall_engines::volume::Volume;
@@ -45,7 +46,7 @@ pub(super) struct LockedDeployment {
     /// The newest roster, with the members of all branches. Deployments of the first release have none.
     pub(super) roster: Option<Roster>,
     /// Members that are on another branch of the history.
-    pub(super) diverged: Vec<(VolumeId, PathBuf)>,
+    diverged: Vec<(VolumeId, PathBuf)>,
     _locks: Vec<FileLock>,
 }
 
@@ -53,6 +54,18 @@ impl LockedDeployment {
     /// Returns the ids of the members that are present.
     pub(super) fn present(&self) -> Vec<VolumeId> {
         self.volumes.iter().map(|volume| volume.id()).collect()
+    }
+
+    /// Refuses the volumes on which a server would not start, because their history is unknown or not the same.
+    pub(super) fn check_one_history(&self) -> Result<(), PlanError> {
+        if let Some((_, path)) = self.diverged.first() {
+            return Err(PlanError::OtherHistory { path: path.clone() });
+        }
+        let mut roots =
+            self.replicas.iter().filter(|_| self.roster.is_none()).filter_map(|replica| replica.parent());
+        // The check reports an unreadable replica later.
+        let lost = roots.find(|root| matches!(read_first_release(&RealDisk, root), Ok(None)));
+        lost.map_or(Ok(()), |root| Err(PlanError::NoRoster { path: root.to_owned() }))
     }
 
     /// Records which members are diverged or absent, before a recovery changes the evidence for that. If it is interrupted, a server still
@@ -79,8 +92,7 @@ impl LockedDeployment {
         self.diverged.iter().any(|(diverged, _)| *diverged == volume)
     }
 
-    /// Changes the roster, and writes it to all volumes. The voters and the diverged volumes must accept it; a server writes the other
-    /// copies at its start.
+    /// Changes the roster, and writes it to all volumes. `votes` selects the voters if there was no roster.
     pub(super) fn change_roster(
         &mut self,
         votes: impl Fn(VolumeId) -> bool,
@@ -90,30 +102,10 @@ impl LockedDeployment {
         change(&mut roster);
         roster.revision += 1;
         for volume in &self.volumes {
-            let stored = volume.store_roster(&roster);
-            if votes(volume.id()) || self.is_diverged(volume.id()) {
-                stored?;
-            }
+            volume.store_roster(&roster).map_err(|error| unwritable(volume, error))?;
         }
         self.roster = Some(roster);
         Ok(())
-    }
-
-    /// Returns the replicas that a recovery can move aside. One on a read-only disk stays where it is, and loses its vote.
-    pub(super) fn movable_replicas(&self) -> impl Iterator<Item = &PathBuf> {
-        self.replicas.iter().filter(|replica| !replica.parent().is_some_and(is_read_only))
-    }
-
-    /// Returns the volumes that get the replicas of a rebuild: the voters, or else any other that can be written.
-    pub(super) fn writable_voters(&self) -> Vec<&Arc<Volume>> {
-        let is_writable = |volume: &&Arc<Volume>| !is_read_only(volume.root());
-        let voters = || self.voters.iter().filter_map(|number| self.volumes.get(*number));
-        match Vec::from_iter(voters().filter(is_writable)) {
-            none if none.is_empty() => {
-                Vec::from_iter(self.volumes.iter().find(is_writable).or_else(|| voters().next()))
-            }
-            writable => writable,
-        }
     }
 
     /// Returns the paths where the roster requires a metadata replica and there is none.
@@ -145,6 +137,14 @@ impl LockedDeployment {
             |roster: &Roster| roster.belonging().filter(|member| member.state == VolumeState::Active).count();
         replicas.min(self.roster.as_ref().map_or(all, takes_copies)).max(1)
     }
+}
+
+fn unwritable(volume: &Volume, error: impl std::fmt::Display) -> Error {
+    Error::Other(format!(
+        "{} cannot record the recovery: {error}. Make it writable, mount a writable copy in its place, or unmount it; then run the \
+         command again",
+        volume.root().display()
+    ))
 }
 
 /// Returns the roster entry of a volume that no roster has.
@@ -189,10 +189,14 @@ pub(super) fn open(given: &[PathBuf]) -> Result<LockedDeployment, Error> {
     search.finish(&given)
 }
 
-/// Like [`open`], for a command that writes to the volumes.
+/// Like [`open`], for a recovery, which writes to all volumes.
 pub(super) fn open_for_change(given: &[PathBuf]) -> Result<LockedDeployment, Error> {
     let opened = open(given)?;
     check_user(&Vec::from_iter(opened.volumes.iter().map(|volume| volume.root().to_owned())))?;
+    // A volume that has not recorded a recovery could later continue the earlier history unnoticed.
+    for volume in &opened.volumes {
+        check_writable(volume.root()).map_err(|error| unwritable(volume, error))?;
+    }
     Ok(opened)
 }
 
@@ -307,13 +311,7 @@ fn find_diverged(
         let (root, disk) = (volume.root(), volume.disk().as_ref());
         let needs_roster =
             replicas.contains(&root.join(METADATA)) && !VolumeIdentity::has_earlier_format(disk, root);
-        PresentVolume {
-            id: volume.id(),
-            roster: copy.as_ref(),
-            needs_roster,
-            is_read_only: is_read_only(root),
-        }
-        .is_diverged(valid)
+        PresentVolume { id: volume.id(), roster: copy.as_ref(), needs_roster }.is_diverged(valid)
     };
     let diverged = volumes.iter().zip(copies).filter(is_on_other_branch);
     diverged.map(|(volume, _)| (volume.id(), volume.root().to_owned())).collect()

@@ -102,11 +102,7 @@ fn inspect(config: &Config, opened: &LockedDeployment, named: &str) -> Result<(S
         commit: chosen.commit.number,
         others: others.map(|replica| (replica.path.clone(), replica.commit.number)).collect(),
         absent: opened.absent.clone(),
-        moved: opened
-            .movable_replicas()
-            .filter(is_other)
-            .map(|path| (path.clone(), lost_path(path)))
-            .collect(),
+        moved: opened.replicas.iter().filter(is_other).map(|path| (path.clone(), lost_path(path))).collect(),
     };
     Ok((sole, volume.id()))
 }

@@ -13,8 +13,6 @@ pub(crate) struct PresentVolume<'a> {
     pub(crate) roster: Option<&'a Roster>,
     /// `true` if it has a metadata replica, and a format that keeps a spare of the roster.
     pub(crate) needs_roster: bool,
-    /// `true` if nothing on it can be overwritten or deleted.
-    pub(crate) is_read_only: bool,
 }
 
 impl PresentVolume<'_> {
@@ -23,10 +21,7 @@ impl PresentVolume<'_> {
         match (valid.member(self.id), self.roster) {
             (Some(member), _) if !member.belongs() => false,
             (Some(member), _) if member.diverged => true,
-            // A disk that was read-only during a recovery still has the earlier roster and replica.
-            (Some(_), Some(own)) => {
-                valid.is_forked_by(own) || (own.is_forked_by(valid) && !self.is_read_only)
-            }
+            (Some(_), Some(own)) => own.recoveries != valid.recoveries,
             (Some(_), None) => self.needs_roster,
             // It was added on another branch, or was absent when an adoption wrote a new roster.
             (None, own) => own.is_none_or(|own| own.recoveries != valid.recoveries),

@@ -47,7 +47,7 @@ mod recovery;
 pub(crate) mod reload;
 mod remembered;
 mod reports;
-mod roster;
+pub(crate) mod roster;
 pub(crate) mod services;
 mod sign_in;
 mod sockets;

@@ -20,7 +20,6 @@ use holdall_engines::volume::Roster;
 use holdall_engines::volume::RosterMember;
 use holdall_engines::volume::Volume;
 use holdall_engines::volume::VolumeIdentity;
-use holdall_store::store::METADATA;
 
 /// Creates a deployment, or continues an interrupted creation.
 pub(super) fn create(
@@ -103,8 +102,7 @@ pub(super) fn adopt(
     };
     let mut adopted = Roster { revision: 1, ..Roster::forming(deployment, members) };
     let path = &observed[metadata].path;
-    let last_volumes = roster::read_first_release(&path.join(METADATA))?
-        .filter(|_| VolumeIdentity::has_earlier_format(start.disk.as_ref(), path))
+    let last_volumes = roster::read_first_release(start.disk.as_ref(), path)?
         .ok_or_else(|| PlanError::NoRoster { path: path.clone() })?;
     let largest = adopted.members.iter().map(|member| member.capacity_bytes).max().unwrap_or(0);
     for (volume, path) in last_volumes {

@@ -15,7 +15,6 @@ use holdall_core::sys::disk::Disk;
 use holdall_core::sys::disk::FileSystemId;
 use holdall_core::sys::disk::MINIO;
 use holdall_core::sys::disk::RealDisk;
-use holdall_core::sys::disk::check_writable;
 use holdall_core::sys::disk::danger_inside;
 use holdall_core::sys::disk::is_on_pool;
 use holdall_core::sys::disk::is_on_root;
@@ -168,11 +167,6 @@ pub(super) fn check_outside_minio(given: &[PathBuf], plan: &Plan) -> Result<(), 
     }
 }
 
-/// Returns whether a directory is on a read-only file system.
-pub(crate) fn is_read_only(path: &Path) -> bool {
-    check_writable(path).is_err_and(|error| error.kind() == io::ErrorKind::ReadOnlyFilesystem)
-}
-
 /// Returns the absolute path without `.` components.
 pub(crate) fn absolute_path(path: &Path) -> PathBuf {
     std::path::absolute(path).unwrap_or_else(|_| path.to_owned()).components().collect()
@@ -186,7 +180,6 @@ fn observe(disk: &Arc<dyn Disk>, path: &Path, is_given: bool) -> Result<Observed
         has_metadata: false,
         roster: None,
         needs_roster: false,
-        is_read_only: is_read_only(path),
         on_root: is_on_root(path),
         file_system: FileSystemId::of(path),
     };

@@ -10,6 +10,7 @@ use crate::check::vote::record_recovery;
 use crate::check::vote::rename;
 use crate::check::vote::set_voters;
 use crate::server::Error;
+use crate::server::roster;
 use holdall_core::base::DeploymentId;
 use holdall_core::base::VolumeId;
 use holdall_core::config::Config;
@@ -47,12 +48,13 @@ pub struct Plan {
 
 impl Plan {
     pub(super) fn of(opened: &LockedDeployment) -> Self {
+        let root = |number: &usize| opened.volumes.get(*number);
         let place = |volume: &Arc<Volume>| (volume.id().to_string(), volume.root().join(METADATA));
         Self {
             volumes: opened.volumes.iter().map(|volume| volume.root().to_owned()).collect(),
             absent: [&opened.absent[..], &opened.removed].concat(),
-            moved: opened.movable_replicas().map(|replica| (replica.clone(), lost_path(replica))).collect(),
-            into: opened.writable_voters().into_iter().map(place).collect(),
+            moved: opened.replicas.iter().map(|replica| (replica.clone(), lost_path(replica))).collect(),
+            into: opened.voters.iter().filter_map(root).map(place).collect(),
             usable: Vec::new(),
         }
     }
@@ -92,6 +94,7 @@ impl Database {
         deployment: DeploymentId,
         rebuilt: &mut Rebuilt,
     ) -> Result<Vec<ReplicaPlace>, Error> {
+        roster::mark(&self.meta)?;
         self.meta.bind(deployment).map_err(|error| Error::Other(error.to_string()))?;
         let (complete, incomplete) = self.meta.wait_for_replicas();
         drop(self.meta);

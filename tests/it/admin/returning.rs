@@ -155,14 +155,19 @@ fn a_lone_replica_without_a_roster_starts_only_after_an_adoption_and_overwrites_
 }
 
 #[test]
-fn the_only_volume_starts_with_a_damaged_roster() {
+fn a_start_writes_either_roster_file_again_and_the_check_misses_both() {
     let mut process = Process::start(1, &[]);
     process.stop();
-    replace_file(&RealDisk, &process.volume(0).join(ROSTERS[0]), b"damaged").unwrap();
-    process.resume(1, &[]).unwrap();
-    wait_for("the repair", || {
-        read_file(&RealDisk, &process.volume(0).join(ROSTERS[0])).unwrap() != b"damaged"
-    });
+    let volume = process.volume(0);
+    for name in [ROSTERS[1], ROSTERS[0]] {
+        RealDisk.remove(&volume.join(name)).unwrap();
+        process.resume(1, &[]).unwrap();
+        process.kill();
+        assert!(read_file(&RealDisk, &volume.join(name)).is_ok(), "{name}");
+    }
+    ROSTERS.iter().for_each(|name| RealDisk.remove(&volume.join(name)).unwrap());
+    let checked = process.run(&["check", argument(&volume)]);
+    assert!(checked.code != 0 && checked.err.contains("metadata adopt --from"), "{checked:?}");
 }
 
 #[test]

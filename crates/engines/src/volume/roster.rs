@@ -272,6 +272,13 @@ impl Roster {
         }
     }
 
+    /// Returns whether both files of the volume at `root` have this roster.
+    pub fn is_stored_in(&self, disk: &dyn Disk, root: &Path) -> bool {
+        [NAME, SPARE_NAME]
+            .iter()
+            .all(|name| Self::read_file(disk, root.join(name)).is_ok_and(|own| own.as_ref() == Some(self)))
+    }
+
     fn read_file(disk: &dyn Disk, path: PathBuf) -> Result<Option<Self>, Error> {
         let bytes = match read_file(disk, &path) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
