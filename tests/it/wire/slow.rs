@@ -12,10 +12,10 @@ use crate::harness::stopped_time::StoppedTime;
 
 const GET: &str = "GET /nothing HTTP/1.1\r\nhost: h\r\n\r\n";
 
-fn start() -> Option<(EchoServer, StoppedTime)> {
-    let (clock, echo_server) = (TestClock::take()?, EchoServer::with(short_timeouts()));
+fn start(clock: TestClock) -> (EchoServer, StoppedTime) {
+    let echo_server = EchoServer::with(short_timeouts());
     let time = StoppedTime::new(clock, echo_server.address);
-    Some((echo_server, time))
+    (echo_server, time)
 }
 
 /// Asserts that the client gets a timeout error, and that the server closes the connection.
@@ -27,7 +27,8 @@ fn times_out(raw: &mut RawConnection) {
 
 #[test]
 fn slow_heads_time_out_on_every_request() {
-    let Some((echo_server, time)) = start() else { return };
+    let Some(clock) = TestClock::take() else { return };
+    let (echo_server, time) = start(clock);
     for requests in 0..3 {
         let mut raw = RawConnection::connect(echo_server.address);
         for _ in 0..requests {
@@ -41,7 +42,8 @@ fn slow_heads_time_out_on_every_request() {
 
 #[test]
 fn an_incomplete_head_times_out() {
-    let Some((echo_server, time)) = start() else { return };
+    let Some(clock) = TestClock::take() else { return };
+    let (echo_server, time) = start(clock);
     let mut raw = RawConnection::connect(echo_server.address);
     raw.send("GET /slow HT");
     time.pass(Duration::from_secs(1));
@@ -50,7 +52,8 @@ fn an_incomplete_head_times_out() {
 
 #[test]
 fn idle_connections_are_closed_without_a_reply() {
-    let Some((echo_server, time)) = start() else { return };
+    let Some(clock) = TestClock::take() else { return };
+    let (echo_server, time) = start(clock);
     let mut fresh = RawConnection::connect(echo_server.address);
     time.pass(Duration::from_secs(1));
     assert!(fresh.closes(Duration::from_secs(2)), "a connection without any request");
@@ -65,7 +68,8 @@ fn idle_connections_are_closed_without_a_reply() {
 
 #[test]
 fn slow_bodies_time_out() {
-    let Some((echo_server, time)) = start() else { return };
+    let Some(clock) = TestClock::take() else { return };
+    let (echo_server, time) = start(clock);
     for head in [
         "content-length: 1000",
         "transfer-encoding: chunked",
@@ -88,7 +92,8 @@ fn slow_bodies_time_out() {
 
 #[test]
 fn a_body_with_short_pauses_is_accepted() {
-    let Some((echo_server, time)) = start() else { return };
+    let Some(clock) = TestClock::take() else { return };
+    let (echo_server, time) = start(clock);
     for piece in [1000, 10_000] {
         let mut raw = RawConnection::connect(echo_server.address);
         let length = 10 * piece;
@@ -103,7 +108,8 @@ fn a_body_with_short_pauses_is_accepted() {
 
 #[test]
 fn handlers_have_no_timeout() {
-    let Some((echo_server, time)) = start() else { return };
+    let Some(clock) = TestClock::take() else { return };
+    let (echo_server, time) = start(clock);
     let mut raw = RawConnection::connect(echo_server.address);
     raw.send("PUT /sleep/1500 HTTP/1.1\r\nhost: h\r\ncontent-length: 2\r\n\r\nok");
     time.pass(Duration::from_secs(3));
@@ -112,7 +118,8 @@ fn handlers_have_no_timeout() {
 
 #[test]
 fn an_unread_reply_closes_the_connection() {
-    let Some((echo_server, time)) = start() else { return };
+    let Some(clock) = TestClock::take() else { return };
+    let (echo_server, time) = start(clock);
     let mut raw = RawConnection::connect(echo_server.address);
     raw.send("GET /large/1000000000 HTTP/1.1\r\nhost: h\r\n\r\n");
     echo_server.await_requests(1);
@@ -129,7 +136,8 @@ fn an_unread_reply_closes_the_connection() {
 
 #[test]
 fn a_slow_reader_gets_the_complete_reply() {
-    let Some((echo_server, time)) = start() else { return };
+    let Some(clock) = TestClock::take() else { return };
+    let (echo_server, time) = start(clock);
     let mut raw = RawConnection::connect(echo_server.address);
     raw.send("GET /large/20000000 HTTP/1.1\r\nhost: h\r\n\r\n");
     time.pass(Duration::from_millis(300));

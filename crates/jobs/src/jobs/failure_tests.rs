@@ -105,14 +105,15 @@ async fn the_sweep_keeps_its_orphans_after_a_jump_of_the_clock() {
 
 #[tokio::test]
 async fn a_drain_has_failed_while_no_other_volume_takes_its_files() {
-    // The failpoint belongs to the process.
-    let Some(_clock) = TestClock::take() else { return };
+    let Some(clock) = TestClock::take() else { return };
     let fixture = Fixture::new(3, 2);
     fixture.put(&*fixture.bucket("bucket").await, "key", &body(1, LARGE)).await;
     fixture.store.volumes().drain(fixture.volumes[fixture.files()[0].0].id(), false).await.unwrap();
     let mut rebalance = Observed::new(RebalanceJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock)));
     failpoint::set("volume::part::before_write", Some(Action::Error));
     assert!(rebalance.run().await.unwrap().contains("files cannot be moved"));
+    clock.advance(Duration::from_secs(1));
+    assert!(rebalance.run().await.is_some(), "the failure stays between two passes");
 }
 
 #[tokio::test]
