@@ -37,7 +37,7 @@ pub(super) struct LockedDeployment {
     pub(super) deployment: DeploymentId,
     /// Paths without a volume.
     pub(super) absent: Vec<PathBuf>,
-    /// Given paths with a volume that was removed.
+    /// Given paths of volumes that were removed.
     pub(super) removed: Vec<PathBuf>,
     /// Paths of the metadata replicas.
     pub(super) replicas: Vec<PathBuf>,
@@ -253,8 +253,11 @@ impl VolumeSearch {
         let members = || roster.iter().flat_map(|roster| &roster.members);
         let was_removed = |id| members().any(|member| member.volume == id && !member.belongs());
         let removed = volumes.extract_if(.., |volume| was_removed(volume.id()));
-        let removed =
-            removed.map(|volume| volume.root().to_owned()).filter(|path| given.contains(path)).collect();
+        let removed = removed.map(|volume| volume.root().to_owned()).filter(|path| given.contains(path));
+        let (vacated, missing): (Vec<_>, Vec<_>) = missing
+            .into_iter()
+            .partition(|path| roster.as_ref().is_some_and(|roster| roster.is_vacated(path)));
+        let removed = removed.chain(vacated).collect();
         let is_there = |id| volumes.iter().any(|volume| volume.id() == id);
         let mut absent: Vec<PathBuf> = members()
             .filter(|member| member.belongs() && !is_there(member.volume))

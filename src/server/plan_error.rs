@@ -105,9 +105,9 @@ pub enum PlanError {
         /// Directory of a volume with metadata.
         path: PathBuf,
     },
-    /// The volume was removed from the deployment.
+    /// The volume was removed from the deployment, and no member is given.
     #[error(
-        "{} is the volume {volume}, which was removed from this deployment; start without it. To use the disk \
+        "{} is the volume {volume}, which was removed from this deployment; start with the remaining volumes. To use the disk \
          again, with its files, then run: holdall volume add {}",
         path.display(),
         path.display()

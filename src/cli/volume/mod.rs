@@ -223,10 +223,7 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
             let path = format!("/admin/v1/volumes/{}", old.id);
             let volume = remote.get(&path)?;
             remote.delete(&path, force_query(*force))?;
-            done(
-                &volume,
-                "was removed from the deployment; delete its path from storage.volumes before the next start",
-            )
+            done(&volume, "was removed from the deployment; delete its path from storage.volumes")
         }
         Command::Replace { selector, path, force, confirmation, waiting } => {
             let place = Place { path: absolute(path)? };

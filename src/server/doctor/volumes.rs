@@ -64,6 +64,7 @@ fn examine_start(config: &Config, layout: &DataLayout, paths: &[PathBuf]) -> Vec
         Ok(Plan::Open(open)) => open.roster.belonging().count(),
         _ => paths.len(),
     };
+    let removed = if let Ok(Plan::Open(open)) = &planned { open.removed.clone() } else { Vec::new() };
     let mut found = match planned {
         Err(error @ Error::Volumes(PlanError::NoQuorum { .. })) => {
             vec![Diagnosis::error(
@@ -91,7 +92,11 @@ fn examine_start(config: &Config, layout: &DataLayout, paths: &[PathBuf]) -> Vec
     }
     found.extend(examine_parity(layout, volumes));
     for path in paths {
-        if let Err(error) = check_writable(path) {
+        if removed.contains(path) {
+            let problem = format!("the volume at {} was removed, so the path is not used", path.display());
+            let remedy = "delete it from storage.volumes, or run `holdall volume add`";
+            found.push(Diagnosis::warning("volumes", problem, remedy));
+        } else if let Err(error) = check_writable(path) {
             found.push(Diagnosis::error(
                 "volumes",
                 format!("this user cannot write to {}: {error}", path.display()),

@@ -64,7 +64,7 @@ fn repaired(process: &Process) -> bool {
 
 #[test]
 fn volumes_can_be_added_drained_and_removed() {
-    let process = Process::start(3, &["--replicas", "2"]);
+    let mut process = Process::start(3, &["--replicas", "2"]);
     fill(&process, 30);
     let list = process.run_ok(&["volume", "list"]);
     assert_eq!(list.lines().count(), 4, "{list}");
@@ -92,6 +92,22 @@ fn volumes_can_be_added_drained_and_removed() {
     let list = process.run_ok(&["volume", "list"]);
     assert!(list.lines().count() == 4 && !list.contains(argument(&second)), "{list}");
     assert_filled(&process, 30);
+
+    // The path stays in the configuration, first with its disk and then without.
+    for is_unmounted in [false, true] {
+        process.stop();
+        if is_unmounted {
+            std::fs::remove_dir_all(&second).unwrap();
+        }
+        let paths = [0, 1, 2, 3].map(|number| process.volume(number));
+        process.run_ok(
+            &[&["check", "--replicas", "2"], &paths.each_ref().map(|path| argument(path))[..]].concat(),
+        );
+        process.resume(4, &["--replicas", "2"]).unwrap();
+        assert!(process.log().contains("was removed, so the path is not used"), "{}", process.log());
+        assert_eq!(second.exists(), !is_unmounted);
+        assert_filled(&process, 30);
+    }
 }
 
 #[test]

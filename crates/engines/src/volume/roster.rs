@@ -230,6 +230,12 @@ impl Roster {
         self.members.iter_mut().find(|member| member.volume == volume)
     }
 
+    /// Returns whether a volume was removed from this path, and no other has taken its place.
+    pub fn is_vacated(&self, path: &Path) -> bool {
+        let mut there = self.members.iter().filter(|member| member.path == path).peekable();
+        there.peek().is_some() && there.all(|member| !member.belongs())
+    }
+
     /// Returns how many members must have a change for it to be complete.
     pub fn majority(&self) -> usize {
         self.belonging().count() / 2 + 1
