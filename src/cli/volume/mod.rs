@@ -62,6 +62,8 @@ Examples:
         #[arg(long)]
         force: bool,
         #[command(flatten)]
+        confirmation: ConfirmationArgs,
+        #[command(flatten)]
         waiting: WaitArgs,
     },
     /// Change the role or the class of volumes
@@ -190,13 +192,16 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
             let volumes = set_labels(&mut remote, volumes, label)?;
             args.remote.print(&volumes, list::table_with_labels(&volumes.volumes))
         }
-        Command::Add { path, label, force, waiting } => {
+        Command::Add { path, label, force, confirmation, waiting } => {
             let place = VolumeAddition {
                 path: absolute(path)?,
                 role: label.role.clone(),
                 class: label.class.clone(),
                 force: *force,
             };
+            if *force || confirmation.dry_run {
+                confirmation.ask("add", || Ok(addition_warning(&place)))?;
+            }
             let volume = remote.change("POST", "/admin/v1/volumes", Some(&place))?;
             let (volume, _) = finish(&mut remote, volume, *waiting, is_json)?;
             done(&volume, "was added to the deployment")
@@ -246,6 +251,12 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
 fn warning(action: &str, Volume { id, path, health, state, .. }: &Volume, force: bool) -> String {
     let loss = if force { " Data that exists only there is lost." } else { "" };
     format!("This {action} the volume {} ({path}; {health}, {state}).{loss}", short(id))
+}
+
+/// Says what an addition does.
+fn addition_warning(VolumeAddition { path, force, .. }: &VolumeAddition) -> String {
+    let loss = if *force { " Objects that only this disk knows are deleted." } else { "" };
+    format!("This adds the volume {path}, if the server accepts it.{loss}")
 }
 
 /// Says what to do with a replaced volume that still works.

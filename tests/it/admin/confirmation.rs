@@ -80,8 +80,8 @@ fn a_dry_run_names_the_loss_and_changes_nothing() {
         let volumes = json(&["volume", "list", "--json"])["volumes"].as_array().unwrap().len();
         (lists, process.run_ok(&["backup", "list", target]), volumes)
     };
-    let before = state();
-    let commands: [(&[&str], &str); 11] = [
+    let (before, new) = (state(), process.volume(3));
+    let commands: [(&[&str], &str); 12] = [
         (&["account", "delete", "blue"], "deletes the account blue"),
         (&["user", "delete", "ann", "--force"], "user/ann with its keys"),
         (&["user", "revoke", "ann"], "revokes all credentials"),
@@ -92,6 +92,7 @@ fn a_dry_run_names_the_loss_and_changes_nothing() {
         (&["backup", "delete", target, "--id", &backup], "deletes 1 backup"),
         (&["backup", "remove", target], "stops all backups"),
         (&["volume", "remove", volume, "--force"], "Data that exists only there is lost"),
+        (&["volume", "add", argument(&new), "--force"], "Objects that only this disk knows are deleted"),
         (&["site", "remove"], "primary, without a standby"),
     ];
     for (command, loss) in commands {
