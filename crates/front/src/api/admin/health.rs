@@ -123,12 +123,23 @@ pub(super) fn stalled_drain(
     is_full: bool,
 ) -> Option<String> {
     let path = &volumes.iter().find(|volume| volume.state == "draining")?.path;
-    let cannot_recode = jobs.iter().any(|job| job.name == "recode" && job.state == "failed");
-    (redundancy.misplaced_copies > 0 && (is_full || cannot_recode)).then(|| {
-        format!(
-            "{STALLED_DRAIN} {path}: if the other volumes lack room, delete objects, add a volume, or run `holdall volume undrain {path}`"
-        )
-    })
+    if redundancy.misplaced_copies == 0 || is_recoding(jobs) {
+        return None;
+    }
+    let has_state = |name: &str, state: &str| jobs.iter().any(|job| job.name == name && job.state == state);
+    let is_resting = has_state("rebalance", "idle") || has_state("rebalance", "failed");
+    let is_unwritable = |volume: &&Volume| {
+        volume.state == "active"
+            && !volume.replaced_elsewhere
+            && !matches!(&*volume.health, "healthy" | "suspect")
+    };
+    let remedy = if is_full || has_state("recode", "failed") {
+        "if the other volumes lack room, delete objects, add a volume".to_owned()
+    } else {
+        let other = volumes.iter().find(is_unwritable).filter(|_| is_resting)?;
+        format!("{} cannot take them; repair or replace that volume", other.path)
+    };
+    Some(format!("{STALLED_DRAIN} {path}: {remedy}, or run `holdall volume undrain {path}`"))
 }
 
 fn is_recoding(jobs: &[Job]) -> bool {

@@ -109,6 +109,22 @@ fn a_drain_without_room_is_a_reason() {
 }
 
 #[test]
+fn a_drain_is_stalled_only_while_no_job_moves_its_files() {
+    let draining = Volume { state: "draining".to_owned(), ..volume(1, "/mnt/a") };
+    let mut volumes = [draining, Volume { health: "absent".to_owned(), ..volume(2, "/mnt/b") }];
+    let left = Redundancy { misplaced_copies: 64, ..redundancy() };
+    let in_state = |name, state| [ran(name, state, "1", "1")];
+    assert_eq!(stalled_drain(&left, &volumes, &in_state("recode", "running"), true), None);
+    assert_eq!(stalled_drain(&left, &volumes, &in_state("rebalance", "running"), false), None);
+    let idle = in_state("rebalance", "idle");
+    for jobs in [&idle, &in_state("rebalance", "failed")] {
+        assert!(stalled_drain(&left, &volumes, jobs, false).unwrap().contains("/mnt/b cannot take them"));
+    }
+    volumes[1].replaced_elsewhere = true;
+    assert_eq!(stalled_drain(&left, &volumes, &idle, false), None);
+}
+
+#[test]
 fn a_count_from_before_the_end_of_a_recoding_is_outdated() {
     let counted = Redundancy { last_census: Some("2026-01-02".to_owned()), ..redundancy() };
     let is_outdated =
