@@ -110,7 +110,7 @@ pub(crate) fn restore_backup(
     let runtime = actix_rt::Runtime::new()
         .map_err(|error| Error::Other(format!("a runtime cannot be started: {error}")))?;
     let repository = runtime.block_on(Repository::open(target, &machine)).map_err(failed)?;
-    let manifest = runtime.block_on(repository.manifest(id)).map_err(failed)?;
+    let manifest = runtime.block_on(repository.recording_damage(repository.manifest(id))).map_err(failed)?;
     let (mut notes, mut skipped) = (Vec::new(), 0);
     let key = master_key::open(&manifest.stored_master_key, &config.credentials);
     if key.is_err() {

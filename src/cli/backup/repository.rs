@@ -139,7 +139,7 @@ pub(super) fn verify(
     removes: bool,
 ) -> anyhow::Result<()> {
     let (backup, findings, read) = with_repository(target, options, async |repository| {
-        let manifest = repository.manifest(id).await;
+        let manifest = repository.recording_damage(repository.manifest(id)).await;
         if removes {
             for name in repository.remove_damaged_manifests().await? {
                 say_aside!("holdall: deleted {name}, which was damaged");

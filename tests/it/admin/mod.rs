@@ -1,6 +1,7 @@
 //! Admin API and command line, with a server in its own process.
 
 mod api;
+mod backup_status;
 pub mod command;
 mod compression;
 mod confirmation;

@@ -168,10 +168,15 @@ pub(super) fn part_problems(redundancy: &Redundancy) -> Vec<String> {
 pub(super) fn job_problem(job: &Job) -> Option<String> {
     if job.state == "paused" {
         let (name, effect) = VITAL_JOBS.iter().find(|(name, _)| *name == job.name)?;
-        return Some(format!("the job {name} is paused, so {effect}: run `holdall job resume {name}`"));
+        return Some(paused_job(name, effect));
     }
     let why = job.last_error.as_deref().unwrap_or("the reason is unknown");
     (job.state == "failed").then(|| format!("the job {} failed and will retry: {why}", job.name))
+}
+
+/// Returns the reason for a job whose pause has this effect.
+pub(super) fn paused_job(name: &str, effect: &str) -> String {
+    format!("the job {name} is paused, so {effect}: run `holdall job resume {name}`")
 }
 
 /// Returns a reason if the last delivery to a target has failed.

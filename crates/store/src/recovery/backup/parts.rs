@@ -52,7 +52,8 @@ pub(in crate::recovery) struct BackedUpPart<'a> {
 
 impl BlobSource for BackedUpPart<'_> {
     async fn slice(&self, number: u32) -> Result<BlobSlice, RecoveryError> {
-        self.repository.slice(self.blob, number, self.slices.count(self.blob)?).await
+        let (repository, count) = (self.repository, self.slices.count(self.blob)?);
+        repository.recording_damage(repository.slice(self.blob, number, count)).await
     }
 }
 

@@ -55,6 +55,21 @@ impl Backups<'_> {
         manifest: &BackupManifest,
         skipped: Option<&RefCell<Vec<BlobId>>>,
     ) -> Result<Option<usize>, RecoveryError> {
+        let restored = repository.recording_damage(self.write_all(repository, manifest, skipped)).await;
+        if skipped.is_some_and(|skipped| {
+            skipped.borrow().iter().any(|blob| !manifest.origin.omitted.contains(blob))
+        }) {
+            repository.mark_damaged().await;
+        }
+        restored
+    }
+
+    async fn write_all(
+        self,
+        repository: &Repository,
+        manifest: &BackupManifest,
+        skipped: Option<&RefCell<Vec<BlobId>>>,
+    ) -> Result<Option<usize>, RecoveryError> {
         self.mark_unfinished(&manifest.summary.id).await?;
         let segments = repository.segments(&manifest.pages).await?;
         RowWriter { store: self.store }.forget_events().await?;

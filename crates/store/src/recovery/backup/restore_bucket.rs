@@ -82,8 +82,8 @@ const PAUSE: Duration = Duration::from_secs(1);
 const WAIT_MAX: Duration = Duration::from_secs(if cfg!(test) { 0 } else { 10 });
 
 /// Reads the rows of a backup by their keys.
-struct BackupRows {
-    repository: Repository,
+struct BackupRows<'a> {
+    repository: &'a Repository,
     segments: Vec<RowSegment>,
     /// Index and rows of the segment that was read last.
     cached: Option<(usize, Vec<Row>)>,
@@ -116,7 +116,7 @@ impl BlobSource for RestoredPart<'_> {
     }
 }
 
-impl BackupRows {
+impl BackupRows<'_> {
     /// Returns the rows from `key` to the end of its segment, and the index of the segment.
     async fn from(&mut self, key: &RowKey) -> Result<&[Row], RecoveryError> {
         let index = self.segments.partition_point(|segment| order(&segment.last, key).is_lt());
@@ -178,7 +178,7 @@ impl BackupRows {
                 self.get(&keys::inline(id)).await?.ok_or_else(|| damaged(&format!("with the body {id}")))?;
             copier.incoming.add_inline(&row)?;
         }
-        let (repository, archived, mut is_complete) = (&self.repository, &self.archived, true);
+        let (repository, archived, mut is_complete) = (self.repository, &self.archived, true);
         for blobs in by_folder(&blobs) {
             let slices = &*repository.part_folder(&mut self.listed, blobs[0]).await?;
             let write = async |blob: &BlobId| {
@@ -219,8 +219,12 @@ impl Backups<'_> {
     ) -> Result<(String, RestoreTask), RecoveryError> {
         self.store.role().check_primary().await?;
         let (restores, new_name) = (self.store.restores(), into.unwrap_or(name));
-        let (mut rows, backup) = self.open_rows(target, backup).await?;
-        rows.bucket(name.as_str()).await?;
+        let repository = Repository::open(target, &self.store.machine()).await?;
+        let find_bucket = async {
+            let (mut rows, backup) = self.open_rows(&repository, backup).await?;
+            rows.bucket(name.as_str()).await.map(|_| backup)
+        };
+        let backup = repository.recording_damage(find_bucket).await?;
         restores.check_idle(new_name.as_str()).await?;
         if self.store.buckets().get(new_name).await?.is_some() {
             return refuse(format!("the bucket {new_name} exists; restore into a new one with --into"));
@@ -238,7 +242,7 @@ impl Backups<'_> {
         task: &mut RestoreTask,
         throttle: &P,
     ) -> Result<bool, RecoveryError> {
-        let RestoreSource::Backup { target, backup, name } = &task.source else { return Ok(false) };
+        let RestoreSource::Backup { target, backup, name } = task.source.clone() else { return Ok(false) };
         let live = self.store.buckets().get_by_name(&task.bucket).await?;
         if live.is_some_and(|live| live.record.id == task.bucket_id) {
             task.error = None;
@@ -247,7 +251,20 @@ impl Backups<'_> {
         if task.error.is_some() {
             return Ok(self.remove_restored(task).await?);
         }
-        let (mut rows, _) = self.open_rows(&self.unseal(target)?, Some(backup)).await?;
+        let repository = Repository::open(&self.unseal(&target)?, &self.store.machine()).await?;
+        repository.recording_damage(self.restore_next(&repository, &backup, &name, task, throttle)).await
+    }
+
+    /// Restores the next versions of the bucket `name` in a backup. Returns `false` at the end.
+    async fn restore_next<P: Throttle>(
+        self,
+        repository: &Repository,
+        backup: &str,
+        name: &str,
+        task: &mut RestoreTask,
+        throttle: &P,
+    ) -> Result<bool, RecoveryError> {
+        let (mut rows, _) = self.open_rows(repository, Some(backup)).await?;
         let (source, quota) = rows.bucket(name).await?;
         let new = self.restored_bucket(&source, task)?;
         let position =
@@ -277,12 +294,11 @@ impl Backups<'_> {
         Ok(true)
     }
 
-    async fn open_rows(
+    async fn open_rows<'r>(
         self,
-        target: &BackupTarget,
+        repository: &'r Repository,
         id: Option<&str>,
-    ) -> Result<(BackupRows, String), RecoveryError> {
-        let repository = Repository::open(target, &self.store.machine()).await?;
+    ) -> Result<(BackupRows<'r>, String), RecoveryError> {
         let manifest = repository.manifest(id).await?;
         let segments = repository.segments(&manifest.pages).await?;
         let keys = self.store.recovery_keys()?;
@@ -318,7 +334,7 @@ impl Backups<'_> {
     /// Writes versions into a bucket that has no row yet. Returns their size.
     async fn write_versions<P: Throttle>(
         self,
-        rows: &mut BackupRows,
+        rows: &mut BackupRows<'_>,
         bucket: Arc<Bucket>,
         versions: &[Row],
         throttle: &P,

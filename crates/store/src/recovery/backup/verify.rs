@@ -27,7 +27,7 @@ use crate::recovery::refuse;
 /// Number of damaged files that are named.
 const PROBLEMS_MAX: usize = 100;
 
-/// Name of the empty file that a verification leaves if it has found damage.
+/// Name of the empty file that a verification, a restore or a rescue leaves if it has found damage.
 pub(super) const DAMAGE_MARK: &str = "damaged";
 
 /// The result of a verification.
@@ -55,6 +55,18 @@ struct BackupCheck<'a> {
 }
 
 impl Repository {
+    /// Awaits work that reads a backup, and records the damage at which it fails. Otherwise the next backup would reuse that file.
+    pub async fn recording_damage<T>(
+        &self,
+        work: impl Future<Output = Result<T, RecoveryError>>,
+    ) -> Result<T, RecoveryError> {
+        let result = work.await;
+        if matches!(result, Err(RecoveryError::Damaged { .. })) {
+            self.mark_damaged().await;
+        }
+        result
+    }
+
     /// Verifies a backup. With `removes`, damaged files are deleted, so that the next backup writes their content again.
     pub async fn verify(
         &self,
@@ -68,8 +80,8 @@ impl Repository {
         Ok(findings)
     }
 
-    /// Tells the server of damage. The target may be read-only for the caller, who gets the findings anyway.
-    async fn mark_damaged(&self) {
+    /// Tells the server of damage. The target may be read-only for the caller, who learns of it anyway.
+    pub(super) async fn mark_damaged(&self) {
         if let Err(error) = self.files.put(DAMAGE_MARK, Bytes::new()).await {
             tracing::warn!(%error, "the damage cannot be recorded in the target, so the server does not learn of it");
         }
@@ -100,7 +112,7 @@ impl Repository {
         Ok(verification.findings)
     }
 
-    /// Deletes the damaged files of the newest backup, if a verification has found some. The next backup then writes them again.
+    /// Deletes the damaged files of the newest backup, if some were found. The next backup then writes them again.
     /// Returns whether there was damage. A damaged list of files can hide further ones, so that backup must be verified too.
     pub(super) async fn remove_known_damage(&self) -> Result<bool, RecoveryError> {
         if !self.files.has(DAMAGE_MARK).await? {

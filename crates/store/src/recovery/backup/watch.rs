@@ -104,7 +104,7 @@ impl Backups<'_> {
         } else if last.is_some_and(|last| !ids.contains(&last.id)) {
             Some("no longer has the last backup")
         } else if repository.files.has(DAMAGE_MARK).await? {
-            Some("has damaged files, as a verification has found")
+            Some("has damaged files, as a verification, a restore or a repair has found")
         } else {
             match repository.manifest(None).await {
                 Err(RecoveryError::Damaged { .. }) => Some("has a damaged newest backup"),

@@ -39,7 +39,8 @@ pub(in crate::recovery) struct BlobRewriter<'a> {
 }
 
 impl BlobRewriter<'_> {
-    /// Makes sure that a referenced blob can be read. Returns `false` if another job has locked it, or if it was deleted.
+    /// Makes sure that a referenced blob can be read, or puts it into the repair queue and fails.
+    /// Returns `false` if another job has locked it, or if it was deleted.
     pub(in crate::recovery) async fn verify_or_rewrite<P: Throttle>(
         self,
         blob: BlobId,
@@ -62,7 +63,10 @@ impl BlobRewriter<'_> {
         if !matches!(error, Error::Damaged { .. }) {
             return Err(error.into());
         }
-        self.rewrite(blob, source, throttle).await?;
+        if let Err(error) = self.rewrite(blob, source, throttle).await {
+            self.store.blobs().report_lost(blob).await;
+            return Err(error);
+        }
         tracing::warn!(%blob, %error, "a lost part was written again from a backup or the standby");
         Ok(true)
     }

@@ -24,6 +24,11 @@ pub(super) struct DamageReport {
 }
 
 impl BlobStore<'_> {
+    /// Adds a blob without a sound copy to the repair queue, so that the status names its objects.
+    pub(crate) async fn report_lost(self, blob: BlobId) {
+        self.damage_report().enqueue_repair(blob, self.store.replicas()).await;
+    }
+
     pub(super) fn damage_report(self) -> DamageReport {
         DamageReport {
             metadata: self.store.metadata.clone(),

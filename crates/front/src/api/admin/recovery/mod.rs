@@ -21,6 +21,7 @@ use super::endpoints::Operation;
 use super::error::AdminError;
 use super::error::AdminErrorKind;
 use super::handler::AdminRequest;
+use super::health::paused_job;
 use super::identity::percent_decode;
 use super::wire::Job;
 use crate::base::Timestamp;
@@ -86,7 +87,12 @@ pub(super) async fn report(
         let evidence = Evidence::of(plan.last.as_ref().map(|last| last.time), plan.error().is_some());
         survey.report(ComponentKind::BackupTarget, &plan.name, evidence, plan.problem(store.now()));
     }
-    if jobs.iter().any(|job| job.name == ArchiveScrub::JOB && job.state == "paused") {
+    let is_paused = |name: &str| jobs.iter().any(|job| job.name == name && job.state == "paused");
+    if is_paused("backup") && !plans.is_empty() {
+        let reason = paused_job("backup", "no backup is made, and no target is examined");
+        survey.add_problems(ComponentKind::Job, "backup", Some(reason));
+    }
+    if is_paused(ArchiveScrub::JOB) {
         survey.add_problems(
             ComponentKind::Job,
             ArchiveScrub::JOB,
