@@ -68,7 +68,14 @@ fn with_repository<T>(
     let (machine, runtime) = (server::system_machine()?, actix_rt::Runtime::new().context("no runtime")?);
     Ok(runtime.block_on(async {
         let repository = Repository::open(target, &machine).await?;
-        show_reads(&repository, work(&repository)).await
+        let result = show_reads(&repository, work(&repository)).await;
+        if repository.has_unrecorded_damage() {
+            say_aside!(
+                "holdall: this user cannot write to the target, so the server does not learn of the damage, and new backups inherit it. \
+                 Repeat the command with write access"
+            );
+        }
+        result
     })?)
 }
 

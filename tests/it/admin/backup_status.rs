@@ -91,3 +91,37 @@ fn an_object_that_a_restore_can_neither_read_nor_repair_is_reported() {
     wait_for("the lost object", || process.run(&["status"]).out.contains("neither a valid copy"));
     await_finding(&process);
 }
+
+#[test]
+fn a_backup_has_the_bad_copies_repaired_that_it_reads() {
+    let process = Process::start(2, &["--replicas", "2"]);
+    process.run_ok(&["job", "pause", "scrub"]);
+    process.s3().put("/bucket", "");
+    // A read begins with either volume, so one of so many objects meets the damaged one.
+    for number in 0..24 {
+        assert_eq!(process.s3().put(&format!("/bucket/{number}"), "x".repeat(300_000)).status, 200);
+    }
+    damage(&process.volume(0).join("blobs"));
+    process.run_ok(&["backup", "create", argument(&process.volume(9))]);
+    wait_for("a repair", || {
+        std::fs::read_dir(process.volume(0).join("quarantine")).is_ok_and(|files| files.count() > 0)
+    });
+}
+
+#[test]
+fn damage_that_the_target_does_not_record_is_not_forgotten() {
+    let (process, folder) = with_backup();
+    damage(&folder.join("packs"));
+    // Permissions do not stop root, but no file can replace a directory.
+    std::fs::create_dir_all(folder.join("damaged/obstacle")).unwrap();
+    let verified = process.run(&["backup", "verify", argument(&folder)]);
+    assert!(verified.code == 1 && verified.err.contains("does not learn of the damage"), "{verified:?}");
+    let restore =
+        process.run(&["backup", "restore", argument(&folder), "--bucket", "bucket", "--into", "copy"]);
+    assert_eq!(restore.code, 1, "{restore:?}");
+    std::fs::remove_dir_all(folder.join("damaged")).unwrap();
+    assert!(process.run(&["status"]).out.contains("make it writable"));
+    process.run_ok(&["backup", "create", argument(&folder)]);
+    process.run_ok(&["backup", "verify", argument(&folder)]);
+    assert!(!process.run(&["status"]).out.contains("has damaged files"));
+}

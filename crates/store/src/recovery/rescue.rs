@@ -13,6 +13,7 @@ use futures_util::stream;
 use super::backup::parts::BackedUpPart;
 use super::backup::parts::PARALLEL;
 use super::backup::parts::by_folder;
+use super::backup::repository::Repository;
 use super::copier::rewrite::BlobRewriter;
 use super::copier::rewrite::BlobSource;
 use super::standby::message::SiteLink;
@@ -136,7 +137,20 @@ impl<'a> RescueSources<'a> {
         report: &RefCell<RescueReport>,
         throttle: &P,
     ) -> Result<(), RecoveryError> {
-        let (repository, mut listed) = (&self.store.backups().open(plan).await?, None);
+        let repository = self.store.backups().open(plan).await?;
+        self.store
+            .backups()
+            .recording_damage(&repository, self.ask_repository(&repository, report, throttle))
+            .await
+    }
+
+    async fn ask_repository<P: Throttle>(
+        &self,
+        repository: &Repository,
+        report: &RefCell<RescueReport>,
+        throttle: &P,
+    ) -> Result<(), RecoveryError> {
+        let mut listed = None;
         let lost = Vec::from_iter(report.borrow().lost.iter().copied());
         for blobs in by_folder(&lost) {
             let slices = &*repository.part_folder(&mut listed, blobs[0]).await?;

@@ -378,9 +378,11 @@ impl PartEngine {
         }
     }
 
-    /// Returns the number of copies of a blob that are reachable and cannot be opened. The server does not see those of a part store.
-    pub(super) async fn count_bad_copies(&self, blob: BlobId) -> usize {
+    /// Returns the number of bad copies of a blob that could not be opened. The server does not see those of a part store.
+    pub(super) async fn count_bad_copies(&self, blob: BlobId, error: &Error) -> usize {
         match self {
+            _ if matches!(error, Error::Damaged { .. }) => self.replicas(),
+            // An unreachable volume may have the last sound copy, so the damage on the others must not go unnoticed.
             Self::Local(local) => {
                 local.count_bad_copies(local.container_of(blob).await.unwrap_or(blob)).await
             }

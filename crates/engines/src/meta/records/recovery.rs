@@ -65,6 +65,8 @@ pub struct BackupPlan {
     pub finding: Option<String>,
     /// Id of the repository that has the last backup. It is empty if that is unknown.
     pub last_repository: String,
+    /// `true` if the server has read a damaged file of the target, and could not record that there.
+    pub has_unrecorded_damage: bool,
 }
 
 /// The times of the backups in one repository. The archive keeps the content that they reference.
@@ -89,15 +91,16 @@ pub struct BackupLocks {
 }
 
 impl Record for BackupPlan {
-    const FORMAT: u8 = 6;
+    const FORMAT: u8 = 7;
 
     fn added_since(format: u8) -> usize {
         match format {
-            ..2 => 18,
-            2 => 10,
-            3 => 8,
-            4 => 4,
-            5 => 2,
+            ..2 => 19,
+            2 => 11,
+            3 => 9,
+            4 => 5,
+            5 => 3,
+            6 => 1,
             _ => 0,
         }
     }
@@ -231,6 +234,11 @@ impl BackupPlan {
             let remedy = "; repeat it, or run `holdall backup remove` if the target is no longer used";
             let remedy = if self.every.is_some() { "" } else { remedy };
             return Some(format!("the last backup to {name} has failed: {reason}{remedy}"));
+        }
+        if self.has_unrecorded_damage {
+            return Some(format!(
+                "the backup target {name} has damaged files; make it writable, and run `holdall backup create`"
+            ));
         }
         if let Some(finding) = &self.finding {
             return Some(format!("the backup target {name} {finding}"));

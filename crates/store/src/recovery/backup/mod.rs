@@ -17,6 +17,7 @@ mod admission;
 pub(super) mod archived;
 pub(crate) mod catalog;
 mod create;
+mod damage;
 mod disks;
 mod locks;
 pub(super) mod parts;
@@ -173,6 +174,7 @@ impl Backups<'_> {
             // A request that came during the backup wants a later moment.
             now.requested.take_if(|requested| Some(*requested) == plan.requested);
             now.begins_branch &= after.begins_branch || !plan.begins_branch;
+            now.has_unrecorded_damage &= after.has_unrecorded_damage || !plan.has_unrecorded_damage;
             now.confirms_disks &= now.requested.is_some();
             // That request may have confirmed other disks.
             let now = if now.confirms_disks { now } else { with_pool_of(now, after.clone()) };
@@ -204,6 +206,7 @@ impl Backups<'_> {
             repository.files.delete_tombstones(plan).await?;
         }
         repository.raise_format().await?;
+        repository.take_damage_of(plan).await?;
         let was_damaged = repository.remove_known_damage().await?;
         let created = self.create(&repository, origin, throttle).await;
         disks::keep_witnesses(plan, repository.witnesses.as_deref());
@@ -233,7 +236,7 @@ impl Backups<'_> {
             plan.verified = Some(time);
         }
         if was_damaged {
-            repository.files.delete(verify::DAMAGE_MARK).await?;
+            repository.files.delete(damage::DAMAGE_MARK).await?;
         }
         repository.files.end_on_pool(plan).await?;
         plan.last_repository.clone_from(&repository.salt);

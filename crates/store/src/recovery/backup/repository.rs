@@ -1,6 +1,7 @@
 //! The files of all backups in one target. Each file has a checksum, or is encrypted and authenticated.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
 
@@ -56,6 +57,8 @@ pub struct Repository {
     reads_back: bool,
     /// Set while a backup writes to a pool.
     pub(super) witnesses: Option<Arc<Mutex<PoolWitnesses>>>,
+    /// Set if a reader has found damage, and the target has refused the record of it.
+    pub(super) has_unrecorded_damage: AtomicBool,
     entropy: Arc<dyn Entropy>,
     /// Threads that compress, hash and encrypt.
     threads: ThreadPool,
@@ -154,6 +157,7 @@ impl Repository {
             key,
             reads_back: false,
             witnesses: None,
+            has_unrecorded_damage: AtomicBool::new(false),
             entropy,
             threads,
             written,
@@ -189,11 +193,15 @@ impl Repository {
 
     /// Refuses a repository that another deployment writes.
     pub(super) async fn check_owner(&self, deployment: &str) -> Result<(), RecoveryError> {
-        match self.get::<String>(OWNER).await? == deployment {
-            true => Ok(()),
-            false => refuse(
+        match self.get::<String>(OWNER).await {
+            Ok(owner) if owner == deployment => Ok(()),
+            Ok(_) => refuse(
                 "another deployment writes its backups there; use a new target, or --take-over if this one replaces it",
             ),
+            Err(error @ RecoveryError::Damaged { .. }) => refuse(format!(
+                "{error}; if no other deployment writes there, run `holdall backup create --take-over`"
+            )),
+            Err(error) => Err(error),
         }
     }
 

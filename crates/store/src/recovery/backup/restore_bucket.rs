@@ -224,7 +224,7 @@ impl Backups<'_> {
             let (mut rows, backup) = self.open_rows(&repository, backup).await?;
             rows.bucket(name.as_str()).await.map(|_| backup)
         };
-        let backup = repository.recording_damage(find_bucket).await?;
+        let backup = self.recording_damage(&repository, find_bucket).await?;
         restores.check_idle(new_name.as_str()).await?;
         if self.store.buckets().get(new_name).await?.is_some() {
             return refuse(format!("the bucket {new_name} exists; restore into a new one with --into"));
@@ -252,7 +252,8 @@ impl Backups<'_> {
             return Ok(self.remove_restored(task).await?);
         }
         let repository = Repository::open(&self.unseal(&target)?, &self.store.machine()).await?;
-        repository.recording_damage(self.restore_next(&repository, &backup, &name, task, throttle)).await
+        self.recording_damage(&repository, self.restore_next(&repository, &backup, &name, task, throttle))
+            .await
     }
 
     /// Restores the next versions of the bucket `name` in a backup. Returns `false` at the end.

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::collections::HashMap;
 
-use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::stream;
 use serde::Serialize;
 
+use super::damage::DAMAGE_MARK;
 use super::parts::PARALLEL;
 use super::parts::PartFolder;
 use super::parts::by_folder;
@@ -26,9 +26,6 @@ use crate::recovery::refuse;
 
 /// Number of damaged files that are named.
 const PROBLEMS_MAX: usize = 100;
-
-/// Name of the empty file that a verification, a restore or a rescue leaves if it has found damage.
-pub(super) const DAMAGE_MARK: &str = "damaged";
 
 /// The result of a verification.
 #[derive(Debug, Default, Serialize)]
@@ -55,18 +52,6 @@ struct BackupCheck<'a> {
 }
 
 impl Repository {
-    /// Awaits work that reads a backup, and records the damage at which it fails. Otherwise the next backup would reuse that file.
-    pub async fn recording_damage<T>(
-        &self,
-        work: impl Future<Output = Result<T, RecoveryError>>,
-    ) -> Result<T, RecoveryError> {
-        let result = work.await;
-        if matches!(result, Err(RecoveryError::Damaged { .. })) {
-            self.mark_damaged().await;
-        }
-        result
-    }
-
     /// Verifies a backup. With `removes`, damaged files are deleted, so that the next backup writes their content again.
     pub async fn verify(
         &self,
@@ -78,13 +63,6 @@ impl Repository {
             self.mark_damaged().await;
         }
         Ok(findings)
-    }
-
-    /// Tells the server of damage. The target may be read-only for the caller, who learns of it anyway.
-    pub(super) async fn mark_damaged(&self) {
-        if let Err(error) = self.files.put(DAMAGE_MARK, Bytes::new()).await {
-            tracing::warn!(%error, "the damage cannot be recorded in the target, so the server does not learn of it");
-        }
     }
 
     async fn read_all(

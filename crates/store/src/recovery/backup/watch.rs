@@ -8,9 +8,9 @@ use futures_util::StreamExt as _;
 use futures_util::stream;
 
 use super::Backups;
+use super::damage::DAMAGE_MARK;
 use super::repository::DESCRIPTION;
 use super::target::TargetFiles;
-use super::verify::DAMAGE_MARK;
 use crate::meta::records::BackupPlan;
 use crate::recovery::RecoveryError;
 use crate::recovery::refuse;

@@ -2,7 +2,7 @@
 //!
 //! The steps of a rewrite, and the state if the server stops after a step:
 //!
-//! 1. The blob is read to its end. Nothing has changed.
+//! 1. The blob is read to its end, which puts it into the repair queue.
 //! 2. The source is written under a temporary id. This shows that it is sound, and that the volumes take it. Files with that id are
 //!    orphans, which the sweep deletes.
 //! 3. The remaining files of the blob are deleted. It is lost as before, and the restore continues at the next start.
@@ -39,8 +39,7 @@ pub(in crate::recovery) struct BlobRewriter<'a> {
 }
 
 impl BlobRewriter<'_> {
-    /// Makes sure that a referenced blob can be read, or puts it into the repair queue and fails.
-    /// Returns `false` if another job has locked it, or if it was deleted.
+    /// Makes sure that a referenced blob can be read. Returns `false` if another job has locked it, or if it was deleted.
     pub(in crate::recovery) async fn verify_or_rewrite<P: Throttle>(
         self,
         blob: BlobId,
@@ -63,10 +62,7 @@ impl BlobRewriter<'_> {
         if !matches!(error, Error::Damaged { .. }) {
             return Err(error.into());
         }
-        if let Err(error) = self.rewrite(blob, source, throttle).await {
-            self.store.blobs().report_lost(blob).await;
-            return Err(error);
-        }
+        self.rewrite(blob, source, throttle).await?;
         tracing::warn!(%blob, %error, "a lost part was written again from a backup or the standby");
         Ok(true)
     }

@@ -24,9 +24,11 @@ pub(super) struct DamageReport {
 }
 
 impl BlobStore<'_> {
-    /// Adds a blob without a sound copy to the repair queue, so that the status names its objects.
-    pub(crate) async fn report_lost(self, blob: BlobId) {
-        self.damage_report().enqueue_repair(blob, self.store.replicas()).await;
+    /// Adds a blob in which a job has met bad copies to the repair queue, unless it was deleted meanwhile.
+    pub(in crate::store) async fn report_bad_copies(self, blob: BlobId, bad_copies: usize) {
+        if bad_copies > 0 && self.store.maintenance().is_referenced(blob).await.unwrap_or(true) {
+            self.damage_report().enqueue_repair(blob, bad_copies).await;
+        }
     }
 
     pub(super) fn damage_report(self) -> DamageReport {

@@ -544,9 +544,7 @@ impl SegmentStream {
         let part = opened.and_then(|part| part.ok_or(Error::Damaged { blob: id, reason }));
         let bad_copies = match &part {
             Ok(_) => 0,
-            Err(Error::Damaged { .. }) => self.parts.replicas(),
-            // An unreachable volume may have the last sound copy, so the damage on the others must not go unnoticed.
-            Err(_) => Box::pin(self.parts.count_bad_copies(id)).await,
+            Err(error) => Box::pin(self.parts.count_bad_copies(id, error)).await,
         };
         if bad_copies > 0 {
             self.report.enqueue_repair(id, bad_copies).await;

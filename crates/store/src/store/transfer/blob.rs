@@ -43,7 +43,7 @@ pub(crate) struct BlobSlice {
     pub(crate) payload: RawBytes,
 }
 
-/// Reader of the slices of a blob.
+/// Reader of the slices of a blob. Like the read of a client, it puts a blob with bad copies into the repair queue.
 pub(crate) struct SliceReader<'a> {
     store: &'a Store,
     blob: BlobId,
@@ -78,6 +78,15 @@ impl BlobSlice {
 impl<'a> SliceReader<'a> {
     /// Opens a blob. A blob without a copy is damaged, even if it was only deleted.
     pub(crate) async fn open(store: &'a Store, blob: BlobId) -> Result<Self, Error> {
+        let opened = Self::open_part(store, blob).await;
+        if let Err(error) = &opened {
+            let bad_copies = Box::pin(store.parts.count_bad_copies(blob, error)).await;
+            Box::pin(store.blobs().report_bad_copies(blob, bad_copies)).await;
+        }
+        opened
+    }
+
+    async fn open_part(store: &'a Store, blob: BlobId) -> Result<Self, Error> {
         let part = store.parts.open(blob).await?.ok_or_else(|| damaged(blob, "no copy was found"))?;
         let (Some(length), Some(tail)) = (part.length(), part.tail()) else {
             return Err(damaged(blob, "its tail cannot be read"));
@@ -96,7 +105,13 @@ impl<'a> SliceReader<'a> {
         let mut payload = BytesMut::with_capacity(end.saturating_sub(start) as usize);
         for from in (start..end).step_by(BUFFER_BYTES) {
             let range = from..end.min(from + BUFFER_BYTES as u64);
-            payload.extend_from_slice(&self.store.parts.read(&mut self.part, range).await?);
+            let bytes = self.store.parts.read(&mut self.part, range).await;
+            let bad_copies =
+                self.part.take_bad().max(usize::from(matches!(bytes, Err(Error::Damaged { .. }))));
+            if bad_copies > 0 {
+                Box::pin(self.store.blobs().report_bad_copies(self.blob, bad_copies)).await;
+            }
+            payload.extend_from_slice(&bytes?);
         }
         let tail = RawBytes(if number == 0 { self.tail.clone() } else { Bytes::new() });
         Ok(BlobSlice { blob: self.blob, number, tail, payload: RawBytes(payload.freeze()) })
