@@ -117,7 +117,7 @@ class Connection:
         self.buffer = bytearray(256 << 10)
         self.filled = 0
 
-    def _receive(self) -> Generator[int, None, None]:
+    def _receive(self) -> Generator[int]:
         yield select.POLLIN
         if self.filled == len(self.buffer):
             self.buffer = self.buffer + bytes(len(self.buffer))

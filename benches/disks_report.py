@@ -55,15 +55,15 @@ class Counters:
     flushes: int = 0
 
     @staticmethod
-    def parse(text: str) -> "Counters":
+    def parse(text: str) -> Counters:
         """Reads the file `stat` of a device. Its sectors always have 512 bytes."""
         fields = [int(word) for word in text.split()]
         return Counters(fields[0], fields[2] * 512, fields[4], fields[6] * 512, fields[11], fields[15])
 
-    def __add__(self, other: "Counters") -> "Counters":
+    def __add__(self, other: Counters) -> Counters:
         return Counters(*(one + two for one, two in zip(dataclasses.astuple(self), dataclasses.astuple(other))))
 
-    def __sub__(self, other: "Counters") -> "Counters":
+    def __sub__(self, other: Counters) -> Counters:
         return Counters(*(one - two for one, two in zip(dataclasses.astuple(self), dataclasses.astuple(other))))
 
 

@@ -28,7 +28,7 @@ class Subject(abc.ABC):
 
     DISKS = 6
     VERSION_OPTION = "--version"
-    process: "subprocess.Popen[bytes] | None" = None
+    process: subprocess.Popen[bytes] | None = None
 
     def __init__(self, program: str, volumes: list[pathlib.Path], home: pathlib.Path) -> None:
         self.program, self.volumes, self.home = program, volumes, home

@@ -77,7 +77,7 @@ class Person:
         while after := json.loads(self.send("POST", "/-/api/files/capture-dates", json.dumps({"after": after}).encode()))["next"]:
             pass
 
-    def in_parallel(self, connections: int, count: int, work: Callable[["Person", int], object]) -> None:
+    def in_parallel(self, connections: int, count: int, work: Callable[[Person, int], object]) -> None:
         """Calls `work` with each number below `count`."""
         def share(first: int) -> None:
             person = Person(self.port, self.session)

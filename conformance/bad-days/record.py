@@ -62,7 +62,7 @@ class Record:
         self.connect, self.bucket = connect, bucket
         self.objects: dict[str, Written] = {}
 
-    def copy(self) -> "Record":
+    def copy(self) -> Record:
         """Returns the record as it is now."""
         copy = Record(self.connect, self.bucket)
         copy.objects = dict(self.objects)

@@ -51,7 +51,7 @@ class Node:
                   "--locale=C", "--no-sync")
         self._configure(SETTINGS.format(port=self.port) + settings)
 
-    def copy(self, primary: "Node") -> None:
+    def copy(self, primary: Node) -> None:
         """Becomes a standby of another server."""
         source = f"host=127.0.0.1 port={primary.port} user={USER} application_name=standby"
         self._run("pg_basebackup", "-d", source, "-D", str(self.data), "-R", "-X", "stream", "-c", "fast", "--no-sync")

@@ -55,7 +55,7 @@ class Objects:
         self.outcome = outcome
         self.contents = contents or {}
 
-    def snapshot(self) -> "Objects":
+    def snapshot(self) -> Objects:
         """Returns the present state, which later changes leave alone."""
         return Objects(self.outcome, dict(self.contents))
 

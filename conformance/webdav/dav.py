@@ -128,7 +128,7 @@ def status_on(connection: socket.socket) -> int:
 class Person:
     """A registered person with a home and a session of the console."""
 
-    def __init__(self, site: "Site", name: str, session: Document):
+    def __init__(self, site: Site, name: str, session: Document):
         self.site, self.name, self.session, self.home = site, name, session, session["home"]
         self.dav = Dav(site.port, name, PASSWORD)
         self.sync = Dav(site.port, name, PASSWORD, SYNC)
@@ -164,7 +164,7 @@ class Person:
         """Makes an app password."""
         return str(self.call("POST", "account/app-passwords", name=name)["password"])
 
-    def share(self, key: str, other: "Person", access: str) -> Document:
+    def share(self, key: str, other: Person, access: str) -> Document:
         """Shares a file or folder of the home."""
         return self.call("PUT", "files/shares", bucket=self.home, key=key, name=other.name, access=access)
 
