@@ -13,11 +13,11 @@ cd "$(dirname "$0")/.."
 
 cache=${HOLDALL_CACHE:-$HOME/.cache/holdall}/clients
 jobs=${HOLDALL_JOBS:-$(nproc)}
-restic_version=v0.18.1
+restic_version=v0.20.0
 
 say() { echo "setup: $*" >&2; }
 
-at_least() { # at_least 1.24 1.26.8: is the second version the first, or newer?
+at_least() { # at_least 1.27 1.27.5: is the second version the first, or newer?
     [ "$(printf '%s\n%s\n' "$1" "$2" | sort -V | head -1)" = "$1" ]
 }
 
@@ -58,7 +58,7 @@ aws_cli_2() { # version 2 is not on the package index of Python; Debian has it
 go_toolchain() {
     local have
     have=$(go env GOVERSION 2>/dev/null | sed 's/^go//' || true)
-    if [ -n "$have" ] && at_least 1.25 "$have"; then return; fi
+    if [ -n "$have" ] && at_least 1.27 "$have"; then return; fi
     venv toolchain conformance/toolchains.txt
     say "using Go from $cache/toolchain"
 }
@@ -66,22 +66,16 @@ go_toolchain() {
 node_toolchain() {
     local have
     have=$(node --version 2>/dev/null | sed 's/^v//' || true)
-    if [ -n "$have" ] && at_least 20 "$have"; then return; fi
+    if [ -n "$have" ] && at_least 24 "$have"; then return; fi
     venv toolchain conformance/toolchains.txt
     say "using Node.js from $cache/toolchain"
 }
 
 restic_client() {
     [ -x "$cache/go/bin/restic" ] && "$cache/go/bin/restic" version | grep -q "${restic_version#v}" && return
-    if command -v micromamba >/dev/null; then
-        local installed
-        installed=$(setup/conda.sh "restic=${restic_version#v}")
-        mkdir -p "$cache/go/bin"
-        ln -sf "$installed/bin/restic" "$cache/go/bin/restic"
-        return
-    fi
     go_toolchain
     say "compiling restic $restic_version"
+    rm -f "$cache/go/bin/restic"
     GOBIN=$cache/go/bin nice go install -p "$jobs" "github.com/restic/restic/cmd/restic@$restic_version"
 }
 
@@ -161,7 +155,7 @@ spark_client() {
     venv spark conformance/spark/requirements.txt
     say "fetching what Spark needs for S3"
     nice mvn --quiet --batch-mode -f conformance/spark/pom.xml dependency:copy-dependencies \
-        "-DoutputDirectory=$cache/spark/jars" -DincludeArtifactIds=hadoop-aws,aws-java-sdk-bundle
+        "-DoutputDirectory=$cache/spark/jars" -DincludeArtifactIds=hadoop-aws,bundle,analyticsaccelerator-s3
     remember "$cache/spark.jars.stamp" "${sources[@]}"
 }
 

@@ -9,7 +9,7 @@
     <dependency>
       <groupId>org.apache.hadoop</groupId>
       <artifactId>hadoop-aws</artifactId>
-      <version>3.3.4</version>
+      <version>3.5.0</version>
     </dependency>
   </dependencies>
 </project>
