@@ -1,7 +1,7 @@
 # The image of the server. Build from the root of the repository: `make image`.
 # With `--build-context build=FOLDER`, it takes the finished FOLDER/programs/amd64/holdall or FOLDER/programs/arm64/holdall,
 # and the licences in FOLDER/doc.
-ARG RUST_VERSION=1.95
+ARG RUST_VERSION=1.100
 # slim has only the server. full adds the programs for previews, and the client library of Ceph.
 ARG VARIANT=slim
 FROM docker.io/library/rust:${RUST_VERSION}-bookworm AS manifests

@@ -76,7 +76,7 @@ def bundled(package: Entry) -> Entry:
     """The library in C or C++ whose source is in a crate of BUNDLED."""
     name, licence = BUNDLED[package["name"]]
     if name == "mimalloc":
-        header = (Path(package["manifest_path"]).parent / "c_src/mimalloc/v3/include/mimalloc.h").read_text("utf-8")
+        header = (Path(package["manifest_path"]).parent / "mimalloc/include/mimalloc.h").read_text("utf-8")
         [numbers] = re.findall(r"define MI_MALLOC_VERSION (\d+)(\d\d)(\d\d)\b", header)
         version = ".".join(str(int(number)) for number in numbers)
     else:

@@ -120,7 +120,7 @@ impl Identities {
                 () if *count > SERVICE_ACCOUNTS_MAX => "a user has at most 100 service accounts here",
                 () => {
                     plan.service_accounts.push(access_key(id, account, root));
-                    plan.disabled.extend(Some(id.clone()).filter(|_| is_disabled(&account.status)));
+                    plan.disabled.extend(is_disabled(&account.status).then(|| id.clone()));
                     continue;
                 }
             };

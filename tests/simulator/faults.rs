@@ -43,7 +43,7 @@ impl World<'_> {
         let (Some(path), Some(old)) = (path, old) else { return Ok(true) };
         self.mend(Link::Archive);
         let reply = self.repeat(|| self.sites[0].client().get(&path));
-        let (status, found) = (reply.status, Some(reply.body).filter(|_| reply.status != 404));
+        let (status, found) = (reply.status, (reply.status != 404).then_some(reply.body));
         ensure(found == old || found == Some(piece.bytes()), || {
             format!("{path} has neither the old nor the new body (status {status})")
         })?;

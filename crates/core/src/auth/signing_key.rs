@@ -96,7 +96,7 @@ fn digest(mut key: Hmac<Sha256>, message: &[u8]) -> Sha256Digest {
 pub(super) fn hex_digest(digest: &Sha256Digest) -> Signature {
     const DIGITS: &[u8; 16] = b"0123456789abcdef";
     let mut text = [0_u8; 64];
-    for (pair, byte) in text.chunks_exact_mut(2).zip(digest) {
+    for (pair, byte) in text.as_chunks_mut::<2>().0.iter_mut().zip(digest) {
         pair[0] = DIGITS[usize::from(byte >> 4)];
         pair[1] = DIGITS[usize::from(byte & 15)];
     }

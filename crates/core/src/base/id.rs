@@ -104,7 +104,7 @@ impl fmt::Display for RequestId {
 }
 
 fn hex_into(bytes: &[u8; 16], text: &mut [u8; 32], digits: &[u8; 16]) {
-    for (pair, byte) in text.chunks_exact_mut(2).zip(bytes) {
+    for (pair, byte) in text.as_chunks_mut::<2>().0.iter_mut().zip(bytes) {
         pair[0] = digits[usize::from(byte >> 4)];
         pair[1] = digits[usize::from(byte & 15)];
     }

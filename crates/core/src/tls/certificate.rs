@@ -16,7 +16,7 @@ use super::private_key;
 use crate::base::Timestamp;
 
 /// Accepts serial numbers that are longer than RFC 5280 allows, as most clients do.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct AnySerialNumber;
 
 impl Profile for AnySerialNumber {
@@ -45,21 +45,23 @@ impl LoadedCertificate {
                 .map_err(|error| Error::Damaged { path: file.path.clone(), reason: error.to_string() })?;
             certificates.push((der, parsed));
         }
-        let public_keys: Vec<_> =
-            certificates.iter().map(|(_, parsed)| &parsed.tbs_certificate.subject_public_key_info).collect();
+        let public_keys: Vec<_> = certificates
+            .iter()
+            .map(|(_, parsed)| parsed.tbs_certificate().subject_public_key_info())
+            .collect();
         let found = private_key::load(&key_der, &key.path, &public_keys, provider)?;
         let (own, signing_key) =
             found.ok_or_else(|| Error::OtherKey { key: key.path.clone(), certificate: file.path.clone() })?;
         let (der, parsed) = certificates.remove(own);
-        let validity = parsed.tbs_certificate.validity;
+        let validity = parsed.tbs_certificate().validity();
         let mut chain = vec![der];
-        let mut issuer = parsed.tbs_certificate.issuer;
+        let mut issuer = parsed.tbs_certificate().issuer().clone();
         while let Some(next) =
-            certificates.iter().position(|(_, parsed)| parsed.tbs_certificate.subject == issuer)
+            certificates.iter().position(|(_, parsed)| parsed.tbs_certificate().subject() == &issuer)
         {
             let (der, parsed) = certificates.remove(next);
             chain.push(der);
-            issuer = parsed.tbs_certificate.issuer;
+            issuer = parsed.tbs_certificate().issuer().clone();
         }
         let timestamp = |time: x509_cert::time::Time| Timestamp::from_secs(time.to_unix_duration().as_secs());
         Ok(Self {

@@ -92,17 +92,21 @@ pub(super) struct ChainLink<'a> {
 impl<'a> ChainLink<'a> {
     pub(super) fn parse(der: &'a [u8]) -> Result<Self, ChainError> {
         let parsed = Certificate::from_der(der).map_err(|_| ChainError::Encoding)?;
-        Ok(Self { der, fields: parsed.tbs_certificate })
+        Ok(Self { der, fields: parsed.tbs_certificate().clone() })
     }
 
     pub(super) fn subject(&self) -> String {
-        self.fields.subject.to_string()
+        self.fields.subject().to_string()
     }
 
     pub(super) fn extension<'b, T: der::Decode<'b> + AssociatedOid>(
         &'b self,
     ) -> Result<Option<T>, ChainError> {
-        Ok(self.fields.get::<T>().map_err(|_| ChainError::Encoding)?.map(|(_, extension)| extension))
+        Ok(self
+            .fields
+            .get_extension::<T>()
+            .map_err(|_| ChainError::Encoding)?
+            .map(|(_, extension)| extension))
     }
 
     /// Returns whether the key of this certificate has made a signature, with one of these algorithms.
@@ -112,7 +116,7 @@ impl<'a> ChainLink<'a> {
         message: &[u8],
         algorithms: impl IntoIterator<Item = &'b &'static dyn SignatureVerificationAlgorithm>,
     ) -> bool {
-        let key = &self.fields.subject_public_key_info;
+        let key = self.fields.subject_public_key_info();
         let Ok(kind) = key.algorithm.to_der() else { return false };
         algorithms.into_iter().any(|algorithm| {
             content(&kind) == Some(algorithm.public_key_alg_id().as_ref())
@@ -131,7 +135,7 @@ impl<'a> ChainLink<'a> {
     }
 
     fn extensions(&self) -> impl Iterator<Item = &Extension> {
-        self.fields.extensions.iter().flatten()
+        self.fields.extensions().into_iter().flatten()
     }
 
     fn is_for_netscape_servers(&self) -> bool {
@@ -143,7 +147,7 @@ impl<'a> ChainLink<'a> {
     }
 
     fn is_current(&self, now: UnixTime) -> bool {
-        let validity = self.fields.validity;
+        let validity = self.fields.validity();
         let [from, until] =
             [validity.not_before, validity.not_after].map(|time| time.to_unix_duration().as_secs());
         (from..=until).contains(&now.as_secs())
@@ -166,7 +170,7 @@ impl<'a> ChainLink<'a> {
             Some(basic) => {
                 basic.ca && basic.path_len_constraint.is_none_or(|max| below <= usize::from(max) + 1)
             }
-            None => is_root && (self.fields.version == Version::V1 || usage.is_some()),
+            None => is_root && (self.fields.version() == Version::V1 || usage.is_some()),
         };
         let is_for_tls =
             |usage: KeyUsage| usage.digital_signature() || usage.key_encipherment() || usage.key_agreement();
@@ -202,7 +206,7 @@ pub(super) fn find<'a>(
     let (mut chain, mut link) = (Vec::new(), ChainLink::parse(own)?);
     loop {
         let is_root =
-            link.fields.subject == link.fields.issuer && trusted.iter().any(|der| der[..] == *link.der);
+            link.fields.subject() == link.fields.issuer() && trusted.iter().any(|der| der[..] == *link.der);
         link.check(chain.len(), is_root, now)?;
         if is_root {
             chain.push(link);
@@ -210,9 +214,9 @@ pub(super) fn find<'a>(
         }
         others.retain(|other| other.der != link.der);
         let named: Vec<_> =
-            others.iter().filter(|other| other.fields.subject == link.fields.issuer).collect();
+            others.iter().filter(|other| other.fields.subject() == link.fields.issuer()).collect();
         if named.is_empty() || chain.len() >= LINKS_MAX {
-            return Err(ChainError::UnknownIssuer(link.fields.issuer.to_string()));
+            return Err(ChainError::UnknownIssuer(link.fields.issuer().to_string()));
         }
         let issuer = named.into_iter().find(|issuer| issuer.has_signed(link.der));
         let issuer = issuer.ok_or_else(|| ChainError::Signature(link.subject()))?.clone();
@@ -271,7 +275,7 @@ pub(super) fn check_name(chain: &[ChainLink<'_>], host: &str) -> Result<(), Chai
     }
     // Name constraints were not applied to the common name.
     if !has_same_kind && !has_constraints(chain) {
-        let mut attributes = own.fields.subject.0.iter().flat_map(|part| part.0.iter());
+        let mut attributes = own.fields.subject().iter();
         let common = attributes.find(|attribute| attribute.oid == CN);
         names.extend(common.map(|common| String::from_utf8_lossy(common.value.value()).into_owned()));
     }

@@ -91,7 +91,7 @@ fn completed(
     let point = public.subject_public_key.to_der().ok()?;
     let version = AnyRef::new(Tag::Integer, &[1]).ok()?;
     let public =
-        AnyRef::new(Tag::ContextSpecific { constructed: true, number: TagNumber::N1 }, &point).ok()?;
+        AnyRef::new(Tag::ContextSpecific { constructed: true, number: TagNumber(1) }, &point).ok()?;
     let der = Zeroizing::new(vec![version, secret, public].to_der().ok()?);
     provider.key_provider.load_private_key(PrivateKeyDer::Sec1(der.to_vec().into())).ok()
 }
@@ -102,7 +102,7 @@ fn examine<'a>(der: &'a PrivateKeyDer<'_>) -> Option<RefusedKey<'a>> {
     match der {
         PrivateKeyDer::Pkcs1(_) => examine_rsa(bytes),
         PrivateKeyDer::Sec1(_) => {
-            let tag = Tag::ContextSpecific { constructed: true, number: TagNumber::N0 };
+            let tag = Tag::ContextSpecific { constructed: true, number: TagNumber(0) };
             let curve = fields(bytes)?.into_iter().find(|field| field.tag() == tag)?;
             examine_curve(bytes, AnyRef::from_der(curve.value()).ok()?)
         }

@@ -46,7 +46,7 @@ impl RevocationList {
     /// Returns whether this is a current list of the issuer. One with a critical extension covers only some certificates.
     fn is_valid(&self, issuer: &ChainLink<'_>, now: UnixTime) -> bool {
         let has_passed = |time: Time| time.to_unix_duration().as_secs() <= now.as_secs();
-        self.fields.issuer == issuer.fields.subject
+        self.fields.issuer == *issuer.fields.subject()
             && has_passed(self.fields.this_update)
             && !self.fields.next_update.is_some_and(has_passed)
             && !self.fields.crl_extensions.iter().flatten().any(|extension| extension.critical)
@@ -71,7 +71,7 @@ pub(super) fn check(
             return Err(ChainError::NoList(issuer.subject()));
         }
         let mut revoked = valid.iter().flat_map(|list| list.fields.revoked_certificates.iter().flatten());
-        if revoked.any(|entry| entry.serial_number == link.fields.serial_number) {
+        if revoked.any(|entry| entry.serial_number == *link.fields.serial_number()) {
             return Err(ChainError::Revoked(link.subject()));
         }
     }

@@ -100,7 +100,11 @@ impl ServerVerifier {
 fn check_trusted(certificate: &CertificateDer<'_>, time: UnixTime) -> Result<(), CertificateError> {
     let parsed = x509_cert::Certificate::from_der(certificate).map_err(|_| CertificateError::BadEncoding)?;
     check_dates(certificate, time)?;
-    match parsed.tbs_certificate.get::<ExtendedKeyUsage>().map_err(|_| CertificateError::BadEncoding)? {
+    match parsed
+        .tbs_certificate()
+        .get_extension::<ExtendedKeyUsage>()
+        .map_err(|_| CertificateError::BadEncoding)?
+    {
         Some((_, usage)) if !usage.0.contains(&ID_KP_SERVER_AUTH) => Err(CertificateError::InvalidPurpose),
         _ => Ok(()),
     }
@@ -108,7 +112,7 @@ fn check_trusted(certificate: &CertificateDer<'_>, time: UnixTime) -> Result<(),
 
 fn check_dates(certificate: &CertificateDer<'_>, time: UnixTime) -> Result<(), CertificateError> {
     let parsed = x509_cert::Certificate::from_der(certificate).map_err(|_| CertificateError::BadEncoding)?;
-    let validity = parsed.tbs_certificate.validity;
+    let validity = parsed.tbs_certificate().validity();
     let [not_before, not_after] = [validity.not_before, validity.not_after]
         .map(|time| UnixTime::since_unix_epoch(time.to_unix_duration()));
     if time < not_before {
@@ -148,7 +152,7 @@ fn verify_tls13(
     if ParsedCertificate::try_from(certificate).is_ok() {
         return rustls::crypto::verify_tls13_signature(message, certificate, signature, &algorithms);
     }
-    let key = ChainLink::parse(certificate)?.fields.subject_public_key_info.to_der();
+    let key = ChainLink::parse(certificate)?.fields.subject_public_key_info().to_der();
     let key = key.map_err(|_| ChainError::Encoding)?;
     rustls::crypto::verify_tls13_signature_with_raw_key(message, &key.into(), signature, &algorithms)
 }

@@ -29,8 +29,13 @@ pub(super) fn encode<R: Record>(record: &R) -> Vec<u8> {
     let mut row = Vec::with_capacity(ROW_BYTES);
     row.resize(RECORD, 0);
     row[0] = R::FORMAT;
+    append(row, record)
+}
+
+/// Returns `head` followed by the encoding of a value.
+pub(super) fn append(mut head: Vec<u8>, value: &(impl serde::Serialize + ?Sized)) -> Vec<u8> {
     // Serialising into memory fails only for types that cannot be serialised at all.
-    postcard::to_extend(record, row).unwrap_or_default()
+    postcard::to_extend(value, &mut head).map(|()| head).unwrap_or_default()
 }
 
 pub(super) fn decode<R: Record>(key: &RowKey, row: &[u8]) -> Result<Stored<R>, Error> {

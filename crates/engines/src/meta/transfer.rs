@@ -46,8 +46,7 @@ pub struct RawBytes(pub Bytes);
 
 /// Encodes a document.
 pub fn encode(document: &impl Serialize) -> Vec<u8> {
-    // Serialising into memory fails only for types that cannot be serialised at all.
-    postcard::to_extend(document, Vec::new()).unwrap_or_default()
+    codec::append(Vec::new(), document)
 }
 
 /// Decodes a document. Returns `None` if the bytes are not one of this type.

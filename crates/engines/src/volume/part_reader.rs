@@ -223,6 +223,6 @@ impl PartReader {
 
 /// Returns whether each block matches its checksum in the table. The last block may be shorter.
 pub(super) fn is_sound(bytes: &[u8], table: &[u8]) -> bool {
-    let sums = table.chunks_exact(4);
-    bytes.chunks(BLOCK_BYTES).zip(sums).all(|(block, sum)| crc32fast::hash(block).to_le_bytes() == sum)
+    let (sums, _) = table.as_chunks();
+    bytes.chunks(BLOCK_BYTES).zip(sums).all(|(block, sum)| crc32fast::hash(block).to_le_bytes() == *sum)
 }

@@ -48,7 +48,7 @@ pub fn google_bucket_name(text: &str) -> Result<String, String> {
 pub fn endpoint(text: &str) -> Result<&str, String> {
     let is_port = |port: &str| port.parse::<u16>().is_ok();
     let host = match text.rsplit_once(':') {
-        Some((host, port)) if !text.ends_with(']') => Some(host).filter(|_| is_port(port)),
+        Some((host, port)) if !text.ends_with(']') => is_port(port).then_some(host),
         _ => Some(text),
     };
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b".-:[]".contains(&byte);

@@ -75,8 +75,7 @@ impl Bucket {
 
     /// Stores a configuration document.
     pub fn configure<C: Configuration>(&mut self, configuration: &C) {
-        // Serialising into memory fails only for types that cannot be serialised at all.
-        let document = postcard::to_extend(configuration, vec![C::FORMAT]).unwrap_or_default();
+        let document = codec::append(vec![C::FORMAT], configuration);
         self.documents.put(C::SUB_RESOURCE, document);
     }
 

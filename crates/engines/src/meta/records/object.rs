@@ -12,6 +12,7 @@ use crate::base::Md5Digest;
 use crate::base::Timestamp;
 use crate::base::VersionId;
 use crate::meta::Error;
+use crate::meta::codec;
 use crate::s3::acl::Grant;
 use crate::s3::checksum::Checksum;
 use crate::s3::checksum::ChecksumAlgorithm;
@@ -261,8 +262,7 @@ pub enum PartBody {
 
 /// Encodes a manifest: `format (1) | parts (postcard)`. It is stored as an inline value.
 pub fn encode_manifest(parts: &[PartEntry]) -> Bytes {
-    // Serialising into memory fails only for types that cannot be serialised at all.
-    postcard::to_extend(parts, vec![1_u8]).unwrap_or_default().into()
+    codec::append(vec![1], parts).into()
 }
 
 /// Decodes a manifest.

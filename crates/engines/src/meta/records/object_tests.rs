@@ -42,7 +42,7 @@ fn grants_and_tags_follow_the_layout() {
     let grant = Grant { grantee: Grantee::Group(GranteeGroup::AllUsers), permission: Permission::Read };
     object.body.acl = Some(vec![grant]);
     object.body.tags = vec![("k".to_owned(), "v".to_owned())];
-    let bytes = postcard::to_allocvec(&object).unwrap();
+    let bytes = postcard::to_vec(&object).unwrap();
     assert!(bytes.ends_with(&[1, 1, 1, 0, 0, 1, 1, b'k', 1, b'v', 0, 0, 0, 0, 0]));
     assert_eq!(codec::read(2, &bytes), Some(object));
 }

@@ -74,8 +74,7 @@ impl BlobOwner {
 
     /// Encodes the section: `format (1) | record (postcard)`.
     pub fn encode(&self) -> Vec<u8> {
-        // Serialising into memory fails only for types that cannot be serialised at all.
-        postcard::to_extend(self, vec![Self::FORMAT]).unwrap_or_default()
+        codec::append(vec![Self::FORMAT], self)
     }
 
     /// Decodes the section. Returns `None` if it is damaged or has an unknown format.

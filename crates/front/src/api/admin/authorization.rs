@@ -56,7 +56,7 @@ pub(super) async fn authorize(request: &AdminRequest<'_>) -> Result<Option<Permi
         let service = request.state.backend.identities()?;
         check(request, &service, caller, &permission).await?;
     }
-    Ok(Some(permission).filter(|_| is_recorded(request.operation)))
+    Ok(is_recorded(request.operation).then_some(permission))
 }
 
 /// Writes a successful change to the audit log.

@@ -211,7 +211,7 @@ fn of_requests(own: &str, api: &str) -> [MinioMetric; 6] {
             line.strip_prefix("holdall_requests_total{operation=\"")?.split_once("\",status=\"")?;
         let (status, count) = rest.split_once("\"} ")?;
         let is_s3 = Operation::ALL.iter().any(|known| *known != Operation::Iam && known.name() == operation);
-        let name = Some(minio_name(operation)).filter(|_| is_s3)?;
+        let name = is_s3.then(|| minio_name(operation))?;
         let name = if api == "api" { name.to_ascii_lowercase() } else { name.to_owned() };
         Some((label(api, &name), status.parse::<u16>().ok()?, count.parse::<u64>().ok()?))
     };

@@ -298,7 +298,7 @@ impl LifecycleJob {
         let found = self.store.objects().version(bucket.id, key, head.version).await?;
         let Some(object) = found.filter(|object| object.record.head == *head) else { return Ok(None) };
         let is_awaited = self.store.job_state().awaits_copy(bucket, key.as_str(), &object.record).await?;
-        Ok(Some(object).filter(|_| !is_awaited))
+        Ok((!is_awaited).then_some(object))
     }
 
     async fn expire(

@@ -10,7 +10,6 @@ use super::shared_mode::reclaim;
 use super::shared_mode::stage;
 use super::*;
 use crate::meta::TestDatabase;
-use crate::store::RemoteStorage as _;
 use crate::store::ScrubResult;
 use crate::store::Unthrottled;
 use crate::sys::timer;

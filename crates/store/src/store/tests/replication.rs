@@ -14,7 +14,6 @@ use crate::s3::object_lock::Retention;
 use crate::s3::object_lock::RetentionMode;
 use crate::s3::operation::Operation;
 use crate::s3::versioning::Versioning;
-use crate::sys::clock::Clock as _;
 
 fn request(operation: Operation, original: Option<Original>) -> ChangeOrigin {
     let original = original.map(Box::new);

@@ -42,7 +42,7 @@ fn assert_row<R: Record + PartialEq + Debug>(record: &R, format: u8, expected: &
 #[track_caller]
 fn assert_variants<V: Serialize + DeserializeOwned + PartialEq + Debug>(variants: &[(V, &str)]) {
     for (number, (variant, expected)) in variants.iter().enumerate() {
-        let stored = postcard::to_allocvec(variant).unwrap();
+        let stored = postcard::to_vec(variant).unwrap();
         assert_bytes(&stored, expected);
         assert_eq!(usize::from(stored[0]), number, "{variant:?} has another number");
         assert_eq!(postcard::from_bytes::<V>(&stored).unwrap(), *variant);

@@ -140,7 +140,7 @@ fn imported_version_ids() {
         (VersionId::new(1, 2), "82 80*8 02"),
         (VersionId::NULL, "00"),
     ] {
-        let stored = postcard::to_allocvec(&id).unwrap();
+        let stored = postcard::to_vec(&id).unwrap();
         assert_bytes(&stored, expected);
         assert_eq!(postcard::from_bytes::<VersionId>(&stored).unwrap(), id);
     }

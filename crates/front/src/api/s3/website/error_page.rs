@@ -15,7 +15,7 @@ pub struct WebsiteError {
     /// Error of the requested page.
     pub error: Error,
     /// Error of the custom error document, if that could not be read either.
-    pub of_error_document: Option<Error>,
+    pub of_error_document: Option<Box<Error>>,
 }
 
 impl From<Error> for WebsiteError {

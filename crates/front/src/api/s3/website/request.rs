@@ -132,7 +132,9 @@ impl WebsiteRequest<'_, '_> {
             }
             // The request is over a limit.
             Err(document_error) if document_error.code == ErrorCode::SlowDown => Err(document_error.into()),
-            Err(document_error) => Err(WebsiteError { error, of_error_document: Some(document_error) }),
+            Err(document_error) => {
+                Err(WebsiteError { error, of_error_document: Some(Box::new(document_error)) })
+            }
         }
     }
 

@@ -108,7 +108,7 @@ impl Weighter<LibraryName, Arc<PhotoLibrary>> for LibraryWeight {
 impl PhotoLibraries {
     pub(in crate::ops::files) fn new() -> Self {
         Self {
-            cache: Mutex::new(Cache::with_weighter(100, 2 * LIBRARY_BYTES_MAX as u64, LibraryWeight)),
+            cache: Mutex::new(Cache::with_weighter(2 * LIBRARY_BYTES_MAX as u64, LibraryWeight)),
             scans: Budget::new(TURNS),
             date_readers: Budget::new(BudgetLimits { total: 1, ..TURNS }),
             searches: Budget::new(BudgetLimits { total: 8, share: 2, ..TURNS }),

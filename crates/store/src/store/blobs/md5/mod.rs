@@ -78,8 +78,8 @@ impl Md5 {
         padding[zeros_end..zeros_end + 8].copy_from_slice(&bits.to_le_bytes());
         self.update(&padding[..zeros_end + 8]);
         let mut digest = [0; 16];
-        for (bytes, word) in digest.chunks_exact_mut(4).zip(self.state) {
-            bytes.copy_from_slice(&word.to_le_bytes());
+        for (bytes, word) in digest.as_chunks_mut().0.iter_mut().zip(self.state) {
+            *bytes = word.to_le_bytes();
         }
         digest
     }
