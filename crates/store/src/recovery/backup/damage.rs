@@ -37,7 +37,8 @@ impl Repository {
     /// Records damage in the target, which may be read-only for the caller.
     pub(super) async fn mark_damaged(&self) {
         if let Err(error) = self.files.put(DAMAGE_MARK, Bytes::new()).await {
-            tracing::warn!(%error, "the damage cannot be recorded in the target");
+            // Operators filter by the log target of release 0.2.0.
+            tracing::warn!(target: "holdall::store::backup::verify", %error, "the damage cannot be recorded in the target");
             self.has_unrecorded_damage.store(true, Ordering::Relaxed);
         }
     }
