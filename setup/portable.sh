@@ -36,11 +36,6 @@ name=${target//-/_}
 export "CC_$name=${prefix}gcc" "CXX_$name=${prefix}g++" "AR_$name=${prefix}ar" "CARGO_TARGET_${name^^}_LINKER=${prefix}gcc"
 [ -z "$prefix" ] || export "BINDGEN_EXTRA_CLANG_ARGS_$name=--sysroot=$("${prefix}gcc" -print-sysroot)"
 export CARGO_TARGET_DIR=$cache/portable/$architecture
-# The crate of RocksDB asks for the shared C++ library. But the linker looks beside RocksDB first, and takes the static one from there.
-libraries=$CARGO_TARGET_DIR/libraries/$(basename "$ROCKSDB_LIB_DIR")
-mkdir -p "$libraries"
-ln -sf "$ROCKSDB_LIB_DIR/librocksdb.a" "$("${prefix}g++" -print-file-name=libstdc++.a)" "$libraries"
-export ROCKSDB_LIB_DIR=$libraries
 
 cargo build --release --locked --features select,hdfs --target "$target" "${@:2}" >&2
 # The compilers of conda-forge make a program look for libraries in their own folder first, which could be anybody's on another machine.

@@ -68,4 +68,8 @@ build() {
 
 mkdir -p "$cache/rocksdb"
 [ -f "$archive_dir/librocksdb.a" ] || build
+# The crate asks for the shared C++ library, which on Debian 12 is too old for a newer compiler's code. The linker looks beside RocksDB
+# first, and takes the static one from there. A compiler that has none prints only the name.
+runtime=$("$cxx" -print-file-name=libstdc++.a)
+[ ! -f "$runtime" ] || [ "$runtime" -ef "$archive_dir/libstdc++.a" ] || ln -sf "$runtime" "$archive_dir"
 printf 'export ROCKSDB_LIB_DIR=%q ROCKSDB_STATIC=1\n' "$archive_dir"
