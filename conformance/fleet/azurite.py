@@ -16,7 +16,7 @@ ACCOUNT = "tester"
 KEY = base64.b64encode(b"tester-secret-key").decode()
 CONTAINER = "parts"
 
-# Uses Microsoft's SDK, which is installed with Azurite.
+# Uses Microsoft's SDK, which is installed with Azurite. It is the newest one whose API version Azurite accepts.
 CREATE_CONTAINER = """
 const { ContainerClient, StorageSharedKeyCredential } = require("@azure/storage-blob");
 const [url, account, key] = process.argv.slice(1);
