@@ -15,6 +15,7 @@ use crate::resources::Throttle;
 use crate::sys::failpoint::failpoint;
 use crate::sys::timer;
 use crate::volume::AlignedBuffer;
+use crate::volume::BLOCK_BYTES;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::BlockSums;
 use crate::volume::Footer;
@@ -142,7 +143,7 @@ impl<P: Throttle> CopyRepair<'_, P> {
             from = end;
         }
         // If all bytes came from one copy, that copy has been read completely.
-        if let (Some(source), 1) = (sources.first(), sources.len()) {
+        if let (Some(Some(source)), 1) = (sources.first(), sources.len()) {
             self.copies[*source].is_verified = true;
         }
         let owner = self.owner().await.ok_or(CreateCopyError::NoSource)?;
@@ -154,9 +155,26 @@ impl<P: Throttle> CopyRepair<'_, P> {
         }
     }
 
-    /// Reads a verified range of the payload from the first copy in which it is good. Returns the bytes and the index of that
-    /// copy. Copies with known damage are tried last.
-    async fn read_good(&mut self, range: Range<u64>) -> Result<(AlignedBuffer, usize), CreateCopyError> {
+    /// Reads a verified range that begins with a block. Returns the bytes, and the index of their copy if they are all from one.
+    async fn read_good(
+        &mut self,
+        range: Range<u64>,
+    ) -> Result<(AlignedBuffer, Option<usize>), CreateCopyError> {
+        if let Ok((buffer, source)) = self.read_from_one(range.clone()).await {
+            return Ok((buffer, Some(source)));
+        }
+        let mut blocks =
+            range.clone().step_by(BLOCK_BYTES).map(|start| start..range.end.min(start + BLOCK_BYTES as u64));
+        let (mut buffer, _) = self.read_from_one(blocks.next().ok_or(CreateCopyError::NoSource)?).await?;
+        for block in blocks {
+            buffer.fill_from(self.read_from_one(block).await?.0.bytes());
+        }
+        Ok((buffer, None))
+    }
+
+    /// Reads a verified range from the first copy in which it is good. Returns the bytes and the index of that copy. Copies with known
+    /// damage are tried last.
+    async fn read_from_one(&mut self, range: Range<u64>) -> Result<(AlignedBuffer, usize), CreateCopyError> {
         let readable = |is_damaged: bool| {
             let is_match = move |(_, copy): &(usize, &VolumeCopy)| {
                 copy.reader().is_some() && copy.damage.is_some() == is_damaged

@@ -95,13 +95,22 @@ async fn repair_replaces_a_damaged_copy_with_an_identical_file() {
 
 #[tokio::test]
 async fn repair_combines_the_valid_blocks_of_damaged_copies() {
+    // In different buffers, in the first one, and at the end, which is no whole block.
+    let last = LARGE / BLOCK_BYTES;
+    for blocks in [[0, 5, 10], [0, 1, 3], [last, last - 1, last]] {
+        combines(blocks).await;
+    }
+}
+
+/// Damages one of these blocks in each of three copies, and expects three sound ones from a repair.
+async fn combines(blocks: [usize; 3]) {
     let fixture = Fixture::new(3, 3);
     let bucket = fixture.bucket("bucket").await;
     fixture.put(&bucket, "key", &body(1, LARGE)).await;
     let files = fixture.files();
     let original = std::fs::read(&files[0].1).unwrap();
     for (number, path) in &files {
-        change(path, |bytes| bytes[number * 5 * BLOCK_BYTES] ^= 1);
+        change(path, |bytes| bytes[blocks[*number] * BLOCK_BYTES] ^= 1);
     }
     let blob = blob_of(&files[0].1);
     queue(&fixture, blob, 1);
