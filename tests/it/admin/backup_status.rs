@@ -89,7 +89,7 @@ fn an_object_that_a_restore_can_neither_read_nor_repair_is_reported() {
         process.run(&["backup", "restore", argument(&folder), "--bucket", "bucket", "--into", "copy"]);
     assert_eq!(restore.code, 1, "{restore:?}");
     wait_for("the lost object", || process.run(&["status"]).out.contains("neither a valid copy"));
-    await_finding(&process);
+    assert!(process.run(&["status"]).out.contains("has damaged files"));
 }
 
 #[test]
@@ -120,7 +120,7 @@ fn damage_that_the_target_does_not_record_is_not_forgotten() {
         process.run(&["backup", "restore", argument(&folder), "--bucket", "bucket", "--into", "copy"]);
     assert_eq!(restore.code, 1, "{restore:?}");
     std::fs::remove_dir_all(folder.join("damaged")).unwrap();
-    assert!(process.run(&["status"]).out.contains("make it writable"));
+    assert!(process.run(&["status"]).out.contains("has damaged files"));
     process.run_ok(&["backup", "create", argument(&folder)]);
     process.run_ok(&["backup", "verify", argument(&folder)]);
     assert!(!process.run(&["status"]).out.contains("has damaged files"));

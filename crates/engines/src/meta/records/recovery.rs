@@ -65,8 +65,8 @@ pub struct BackupPlan {
     pub finding: Option<String>,
     /// Id of the repository that has the last backup. It is empty if that is unknown.
     pub last_repository: String,
-    /// `true` if the server has read a damaged file of the target, and could not record that there.
-    pub has_unrecorded_damage: bool,
+    /// `true` if the server has read a damaged file of the target since the last backup began.
+    pub has_damage: bool,
 }
 
 /// The times of the backups in one repository. The archive keeps the content that they reference.
@@ -235,9 +235,9 @@ impl BackupPlan {
             let remedy = if self.every.is_some() { "" } else { remedy };
             return Some(format!("the last backup to {name} has failed: {reason}{remedy}"));
         }
-        if self.has_unrecorded_damage {
+        if self.has_damage {
             return Some(format!(
-                "the backup target {name} has damaged files; make it writable, and run `holdall backup create`"
+                "the backup target {name} has damaged files; run `holdall backup create` to write them again"
             ));
         }
         if let Some(finding) = &self.finding {

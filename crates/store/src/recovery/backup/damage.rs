@@ -1,7 +1,7 @@
 //! Records that a reader has found damage in a target. Backups share their files, so the next one must not reuse them unverified.
 //!
-//! The record is a file in the target, because commands read backups without a server. If the target refuses that file, a server keeps
-//! the record in the plan until its next backup.
+//! The record is a file in the target, because commands read backups without a server. A server also keeps it in the plan until its
+//! next backup, so that the status shows it at once, and a read-only target does not lose it.
 
 use std::sync::atomic::Ordering;
 
@@ -36,6 +36,7 @@ impl Repository {
 
     /// Records damage in the target, which may be read-only for the caller.
     pub(super) async fn mark_damaged(&self) {
+        self.has_damage.store(true, Ordering::Relaxed);
         if let Err(error) = self.files.put(DAMAGE_MARK, Bytes::new()).await {
             // Operators filter by the log target of release 0.2.0.
             tracing::warn!(target: "holdall::store::backup::verify", %error, "the damage cannot be recorded in the target");
@@ -45,27 +46,24 @@ impl Repository {
 
     /// Moves the record of damage from the plan into the target.
     pub(super) async fn take_damage_of(&self, plan: &mut BackupPlan) -> Result<(), Error> {
-        if plan.has_unrecorded_damage {
+        if plan.has_damage {
             self.files.put(DAMAGE_MARK, Bytes::new()).await?;
-            plan.has_unrecorded_damage = false;
+            plan.has_damage = false;
         }
         Ok(())
     }
 }
 
 impl Backups<'_> {
-    /// Like [`Repository::recording_damage`]. The plan of the target, if there is one, keeps a record that the target has refused.
+    /// Like [`Repository::recording_damage`]. The plan of the target, if there is one, gets the record too.
     pub(in crate::recovery) async fn recording_damage<T>(
         self,
         repository: &Repository,
         work: impl Future<Output = Result<T, RecoveryError>>,
     ) -> Result<T, RecoveryError> {
         let result = repository.recording_damage(work).await;
-        if repository.has_unrecorded_damage() {
-            self.change(&repository.location, |plan| {
-                Some(BackupPlan { has_unrecorded_damage: true, ..plan? })
-            })
-            .await?;
+        if repository.has_damage.load(Ordering::Relaxed) {
+            self.change(&repository.location, |plan| Some(BackupPlan { has_damage: true, ..plan? })).await?;
         }
         result
     }

@@ -174,7 +174,7 @@ impl Backups<'_> {
             // A request that came during the backup wants a later moment.
             now.requested.take_if(|requested| Some(*requested) == plan.requested);
             now.begins_branch &= after.begins_branch || !plan.begins_branch;
-            now.has_unrecorded_damage &= after.has_unrecorded_damage || !plan.has_unrecorded_damage;
+            now.has_damage &= after.has_damage || !plan.has_damage;
             now.confirms_disks &= now.requested.is_some();
             // That request may have confirmed other disks.
             let now = if now.confirms_disks { now } else { with_pool_of(now, after.clone()) };

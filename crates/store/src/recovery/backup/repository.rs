@@ -57,7 +57,9 @@ pub struct Repository {
     reads_back: bool,
     /// Set while a backup writes to a pool.
     pub(super) witnesses: Option<Arc<Mutex<PoolWitnesses>>>,
-    /// Set if a reader has found damage, and the target has refused the record of it.
+    /// Set if a reader has found damage.
+    pub(super) has_damage: AtomicBool,
+    /// Set if the target has refused the record of that.
     pub(super) has_unrecorded_damage: AtomicBool,
     entropy: Arc<dyn Entropy>,
     /// Threads that compress, hash and encrypt.
@@ -157,6 +159,7 @@ impl Repository {
             key,
             reads_back: false,
             witnesses: None,
+            has_damage: AtomicBool::new(false),
             has_unrecorded_damage: AtomicBool::new(false),
             entropy,
             threads,
