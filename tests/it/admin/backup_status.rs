@@ -121,6 +121,7 @@ fn damage_that_the_target_does_not_record_is_not_forgotten() {
     assert_eq!(restore.code, 1, "{restore:?}");
     std::fs::remove_dir_all(folder.join("damaged")).unwrap();
     assert!(process.run(&["status"]).out.contains("has damaged files"));
+    assert!(process.run(&["backup", "list", "--json"]).out.contains("has damaged files"));
     process.run_ok(&["backup", "create", argument(&folder)]);
     process.run_ok(&["backup", "verify", argument(&folder)]);
     assert!(!process.run(&["status"]).out.contains("has damaged files"));

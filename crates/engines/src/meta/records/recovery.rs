@@ -227,6 +227,12 @@ impl BackupPlan {
             && self.last.as_ref().is_some_and(|last| week(last.time) != week(time))
     }
 
+    /// Returns what the server has found wrong in the target, as the predicate of a sentence.
+    pub fn target_problem(&self) -> Option<&str> {
+        let damage = "has damaged files; run `holdall backup create` to write them again";
+        self.has_damage.then_some(damage).or(self.finding.as_deref())
+    }
+
     /// Returns the reason why the backups of this plan cannot be relied on.
     pub fn problem(&self, now: Timestamp) -> Option<String> {
         let name = &self.name;
@@ -235,12 +241,7 @@ impl BackupPlan {
             let remedy = if self.every.is_some() { "" } else { remedy };
             return Some(format!("the last backup to {name} has failed: {reason}{remedy}"));
         }
-        if self.has_damage {
-            return Some(format!(
-                "the backup target {name} has damaged files; run `holdall backup create` to write them again"
-            ));
-        }
-        if let Some(finding) = &self.finding {
+        if let Some(finding) = self.target_problem() {
             return Some(format!("the backup target {name} {finding}"));
         }
         let (every, last) = (self.every?, self.last.as_ref()?.time);

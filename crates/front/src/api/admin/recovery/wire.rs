@@ -379,7 +379,7 @@ impl From<BackupPlan> for BackupPlanDocument {
             error: plan
                 .error()
                 .cloned()
-                .or_else(|| plan.finding.as_ref().map(|finding| format!("the target {finding}"))),
+                .or_else(|| plan.target_problem().map(|finding| format!("the target {finding}"))),
             locked_until: plan.locks.map(|locks| date::iso(locks.until)),
             include_archived: plan.includes_archived,
             verified: plan.verified.map(date::iso),
