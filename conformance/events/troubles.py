@@ -332,7 +332,7 @@ def kafka_cluster(folder: pathlib.Path) -> None:
         create = ("org.apache.kafka.tools.TopicCommand", "--create", "--topic")
         pair.tool(*create, NAME, "--replica-assignment", "2:1,2:1,2:1,1:2")
         pair.tool(*create, "small", "--partitions", "12", "--config", "max.message.bytes=200")
-        pair.tool("kafka.admin.ConfigCommand", "--alter", "--add-config", "producer_byte_rate=5000", "--entity-type", "clients",
+        pair.tool("org.apache.kafka.tools.ConfigCommand", "--alter", "--add-config", "producer_byte_rate=5000", "--entity-type", "clients",
                   "--entity-name", "limited")
         wrong = {"login": f"kafkas://ann:wrong@{place}/{NAME}?sasl=scram-sha-512", "missing": url % ("missing", "free")}
         with sending(folder / "wrong", wrong, HOLDALL_OUTGOING_CA=pair.certificate) as sender:

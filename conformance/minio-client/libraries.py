@@ -29,14 +29,18 @@ MC, GO = CLIENTS / "minio-client" / "bin" / "mc", CLIENTS / "go" / "bin" / "conf
 
 # Methods that send no request of their own, or only to AWS.
 LOCAL = {"CreateSession", "CredContext", "EndpointURL", "GetCreds", "HealthCheck", "IsOffline", "IsOnline", "SetAppInfo", "SetS3EnableDualstack",
-         "SetS3TransferAccelerate", "TraceErrorsOnlyOff", "TraceErrorsOnlyOn", "TraceOff", "TraceOn", "disable_accelerate_endpoint",
-         "disable_dualstack_endpoint", "disable_virtual_style_endpoint", "enable_accelerate_endpoint", "enable_dualstack_endpoint",
+         "SetS3TransferAccelerate", "TraceErrorsOnlyOff", "TraceErrorsOnlyOn", "TraceOff", "TraceOn", "UploadLimits",
+         "disable_accelerate_endpoint", "disable_dualstack_endpoint", "disable_virtual_style_endpoint", "enable_accelerate_endpoint", "enable_dualstack_endpoint",
          "enable_virtual_style_endpoint", "set_app_info", "trace_off", "trace_on"}
 
 # Differences that are no refusals.
 REMARKS = {
     **dict.fromkeys(("AppendObject", "append_object"), "appends; this MinIO replaces the object"),
     **dict.fromkeys(("PromptObject", "prompt_object"), "refused with `MethodNotAllowed`; this MinIO refuses it too"),
+    **dict.fromkeys(("GetObjectAnnotation", "ListObjectAnnotations"), "refused with `NotImplemented`; this MinIO returns the object"),
+    "PutObjectAnnotation": "refused with `NotImplemented`; this MinIO replaces the object",
+    "RemoveObjectAnnotation": "refused with `NotImplemented`; this MinIO deletes the object",
+    "UpdateObjectEncryption": "as on AWS, so it is refused for an unencrypted object; this MinIO replaces the object",
     "SetBucketCors GetBucketCors": "works; this MinIO refuses it",
 }
 

@@ -27,7 +27,7 @@ class Other:
     health = "/"
 
     def __init__(self, folder: pathlib.Path, lock: bool = False):
-        found = shutil.which(self.program) or shutil.which(str(CACHE / "clients" / self.program / "bin" / self.program))
+        found = shutil.which(str(CACHE / "clients" / self.program / "bin" / self.program)) or shutil.which(self.program)
         if not found:
             raise Skipped(f"{self.program} is not installed")
         self.binary: str = found

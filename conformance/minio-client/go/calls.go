@@ -18,6 +18,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/encrypt"
 	"github.com/minio/minio-go/v7/pkg/lifecycle"
 	"github.com/minio/minio-go/v7/pkg/notification"
+	"github.com/minio/minio-go/v7/pkg/policy"
 	"github.com/minio/minio-go/v7/pkg/sse"
 	"github.com/minio/minio-go/v7/pkg/tags"
 )
@@ -245,6 +246,17 @@ var objectCalls = []call{
 	{"ListObjects with UseV1", "plain", list(minio.ListObjectsOptions{UseV1: true, Prefix: "dir/"})},
 	{"ListObjects with WithMetadata", "plain", list(minio.ListObjectsOptions{WithMetadata: true})},
 	{"ListObjects with WithVersions", "versioned", list(minio.ListObjectsOptions{WithVersions: true, WithMetadata: true, Recursive: true})},
+	{"ListUnsorted", "plain", func() (any, error) {
+		keys := []string{}
+		for found := range client.ListUnsorted(ctx, bucket, recursive) {
+			if found.Err != nil {
+				return nil, found.Err
+			}
+			keys = append(keys, found.Key)
+		}
+		slices.Sort(keys)
+		return keys, nil
+	}},
 	{"ListenBucketNotification", "plain", func() (any, error) {
 		return hear(func(ctx context.Context) <-chan notification.Info {
 			return client.ListenBucketNotification(ctx, bucket, "", "", created)
@@ -338,6 +350,50 @@ var bucketCalls = []call{
 	}},
 	{"CancelBucketReplicationResync", "replicated", func() (any, error) {
 		return nil, failure(client.CancelBucketReplicationResync(ctx, bucket, target()))
+	}},
+	{"SetCannedBucketPolicy", "plain", func() (any, error) {
+		set := client.SetCannedBucketPolicy(ctx, bucket, policy.BucketPolicyReadOnly)
+		return all(func() (any, error) {
+			reply, err := http.Get(client.EndpointURL().JoinPath(bucket, "a.txt").String())
+			if err != nil {
+				return nil, err
+			}
+			return reply.StatusCode, client.SetCannedBucketPolicy(ctx, bucket, policy.BucketPolicyNone)
+		}, set)
+	}},
+	{"UpdateObjectEncryption", "plain", func() (any, error) {
+		return nil, failure(client.UpdateObjectEncryption(ctx, bucket, "a.txt", minio.UpdateObjectEncryptionOptions{KMSKeyArn: "key"}))
+	}},
+	{"PutObjectAnnotation", "plain", func() (any, error) {
+		return client.PutObjectAnnotation(ctx, bucket, "a.txt", "note", strings.NewReader("text"), minio.PutObjectAnnotationOptions{})
+	}},
+	{"GetObjectAnnotation", "plain", func() (any, error) {
+		return nil, failure(client.GetObjectAnnotation(ctx, bucket, "a.txt", "note", minio.GetObjectAnnotationOptions{}))
+	}},
+	{"ListObjectAnnotations", "plain", func() (any, error) {
+		return client.ListObjectAnnotations(ctx, bucket, "a.txt", minio.ListObjectAnnotationsOptions{})
+	}},
+	{"RemoveObjectAnnotation", "plain", func() (any, error) {
+		return nil, client.RemoveObjectAnnotation(ctx, bucket, "a.txt", "note", minio.RemoveObjectAnnotationOptions{})
+	}},
+	{"SetBucketQOS", "bare", func() (any, error) { return nil, client.SetBucketQOS(ctx, bucket, minio.NewQOSConfig()) }},
+	{"GetBucketQOS", "bare", func() (any, error) { return client.GetBucketQOS(ctx, bucket) }},
+	{"GetBucketQOSMetrics", "bare", func() (any, error) { return client.GetBucketQOSMetrics(ctx, bucket, "") }},
+	{"PutBucketInventoryConfiguration", "bare", func() (any, error) {
+		return nil, client.PutBucketInventoryConfiguration(ctx, bucket, "daily", "apiVersion: v1")
+	}},
+	{"GetBucketInventoryConfiguration", "bare", func() (any, error) { return client.GetBucketInventoryConfiguration(ctx, bucket, "daily") }},
+	{"GetBucketInventoryJobStatus", "bare", func() (any, error) { return client.GetBucketInventoryJobStatus(ctx, bucket, "daily") }},
+	{"GenerateInventoryConfigYAML", "bare", func() (any, error) { return client.GenerateInventoryConfigYAML(ctx, bucket, "daily") }},
+	{"ListBucketInventoryConfigurations", "bare", func() (any, error) { return client.ListBucketInventoryConfigurations(ctx, bucket, "") }},
+	{"ListBucketInventoryConfigurationsIterator", "bare", func() (any, error) {
+		for found, err := range client.ListBucketInventoryConfigurationsIterator(ctx, bucket) {
+			return found, err
+		}
+		return nothing()
+	}},
+	{"DeleteBucketInventoryConfiguration", "bare", func() (any, error) {
+		return nil, client.DeleteBucketInventoryConfiguration(ctx, bucket, "daily")
 	}},
 	{"ListDirectoryBuckets", "bare", func() (any, error) {
 		names := []string{}
