@@ -30,17 +30,17 @@ MC, GO = CLIENTS / "minio-client" / "bin" / "mc", CLIENTS / "go" / "bin" / "conf
 # Methods that send no request of their own, or only to AWS.
 LOCAL = {"CreateSession", "CredContext", "EndpointURL", "GetCreds", "HealthCheck", "IsOffline", "IsOnline", "SetAppInfo", "SetS3EnableDualstack",
          "SetS3TransferAccelerate", "TraceErrorsOnlyOff", "TraceErrorsOnlyOn", "TraceOff", "TraceOn", "UploadLimits",
-         "disable_accelerate_endpoint", "disable_dualstack_endpoint", "disable_virtual_style_endpoint", "enable_accelerate_endpoint", "enable_dualstack_endpoint",
-         "enable_virtual_style_endpoint", "set_app_info", "trace_off", "trace_on"}
+         "disable_accelerate_endpoint", "disable_dualstack_endpoint", "disable_virtual_style_endpoint", "enable_accelerate_endpoint",
+         "enable_dualstack_endpoint", "enable_virtual_style_endpoint", "set_app_info", "trace_off", "trace_on"}
 
-# Differences that are no refusals.
+# Differences that Holdall does not explain in its error. After a remark that begins with "refused", the bucket must be unchanged.
 REMARKS = {
     **dict.fromkeys(("AppendObject", "append_object"), "appends; this MinIO replaces the object"),
     **dict.fromkeys(("PromptObject", "prompt_object"), "refused with `MethodNotAllowed`; this MinIO refuses it too"),
     **dict.fromkeys(("GetObjectAnnotation", "ListObjectAnnotations"), "refused with `NotImplemented`; this MinIO returns the object"),
     "PutObjectAnnotation": "refused with `NotImplemented`; this MinIO replaces the object",
     "RemoveObjectAnnotation": "refused with `NotImplemented`; this MinIO deletes the object",
-    "UpdateObjectEncryption": "as on AWS, so it is refused for an unencrypted object; this MinIO replaces the object",
+    "UpdateObjectEncryption": "refused for an unencrypted object, as on AWS; this MinIO replaces the object",
     "SetBucketCors GetBucketCors": "works; this MinIO refuses it",
 }
 
@@ -89,7 +89,7 @@ def compare(library: str, methods: set[str], cases: list[tuple[str, str, Call]])
             continue
         if "error" in ours and "Holdall" in ours["error"] and not has_changed:
             result = f"refused{', as by this MinIO' if 'error' in theirs else ''}: {ours['error'].rstrip('.')}"
-        elif not (result := REMARKS.get(name, "")):
+        elif not (result := REMARKS.get(name, "")) or result.startswith("refused") and ("error" not in ours or has_changed):
             problems.append(f"{name}\n  Holdall: {ours}\n  MinIO: {theirs}\n  " + "\n  ".join(sorted(set(our_state) ^ set(their_state))))
         names, _, form = name.partition(" with ")
         rows.append(f"| {', '.join(f'`{each}`' for each in names.split())}{f' with {form}' if form else ''} | {result} |")
