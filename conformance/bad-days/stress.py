@@ -141,6 +141,8 @@ def damage(_: None) -> None:
         record.fill()
         place.type("holdall backup create $BACKUP")
         files = [min(backup.glob(pattern)) for pattern in ("backups/*", "pages/*", "packs/*", "parts/*/*-1-*", "holdall-backup.json")]
+        # With its spare, the description would not stop a restore.
+        (backup / "holdall-backup.spare").unlink()
         for number, (path, harm) in enumerate((path, harm) for path in files for harm in ("cut", "remove")):
             content, new = path.read_bytes(), Place(folder / f"new{number}", ends)
             if harm == "cut":

@@ -126,3 +126,22 @@ fn damage_that_the_target_does_not_record_is_not_forgotten() {
     process.run_ok(&["backup", "verify", argument(&folder)]);
     assert!(!process.run(&["status"]).out.contains("has damaged files"));
 }
+
+#[test]
+fn a_damaged_description_is_reported_and_replaced_and_stops_no_restore() {
+    for name in ["holdall-backup.json", "holdall-backup.spare"] {
+        let (process, folder) = with_backup();
+        let sound = std::fs::read_to_string(folder.join(name)).unwrap();
+        std::fs::write(folder.join(name), sound.replace(r#""salt":""#, r#""salt":"0"#)).unwrap();
+        let verified = process.run(&["backup", "verify", argument(&folder)]);
+        assert!(verified.code == 1 && verified.out.contains(name), "{verified:?}");
+        process.run_ok(&["backup", "restore", argument(&folder), "--bucket", "bucket", "--into", "copy"]);
+        process.run_ok(&["job", "start", "backup"]);
+        wait_for("the finding", || {
+            process.run(&["status"]).out.contains("damaged copy of holdall-backup.json")
+        });
+        process.run_ok(&["backup", "create", argument(&folder)]);
+        assert_eq!(std::fs::read_to_string(folder.join(name)).unwrap(), sound);
+        assert!(!process.run(&["status"]).out.contains("holdall-backup.json"));
+    }
+}

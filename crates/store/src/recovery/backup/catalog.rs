@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 use serde::Deserialize;
 use serde::Serialize;
 
-use super::repository::DESCRIPTION;
+use super::description::DESCRIPTION;
+use super::description::SPARE;
 use super::repository::OWNER;
 use super::repository::damaged;
 use super::target::TargetFiles;
@@ -127,8 +128,10 @@ impl TargetFiles {
 
     /// Returns whether the target has any file that a repository would take for its own.
     pub(super) async fn is_used(&self) -> Result<bool, Error> {
-        let mut is_used =
-            self.has(DESCRIPTION).await? || self.has(OWNER).await? || !self.backup_ids().await?.is_empty();
+        let mut is_used = !self.backup_ids().await?.is_empty();
+        for name in [DESCRIPTION, SPARE, OWNER] {
+            is_used = is_used || self.has(name).await?;
+        }
         for folder in [PAGES, PACKS, DIGESTS] {
             is_used = is_used || self.list(folder).await?.iter().any(|name| name.parse::<BlobId>().is_ok());
         }

@@ -10,8 +10,9 @@ use parking_lot::Mutex;
 
 use super::catalog::MANIFESTS;
 use super::catalog::is_backup_id;
+use super::description::DESCRIPTION;
+use super::description::SPARE;
 use super::parts::PARTS;
-use super::repository::DESCRIPTION;
 use super::repository::OWNER;
 use super::target::TargetFiles;
 use super::tombstones::TOMBSTONE;
@@ -93,10 +94,13 @@ impl TargetFiles {
     /// Fails if there is a lost disk, and names the ways out.
     async fn refuse_without(&self, lost: Option<String>) -> Result<(), RecoveryError> {
         let (Self::Folder(root, _), Some(lost)) = (self, lost) else { return Ok(()) };
-        let for_good = match self.has(DESCRIPTION).await? {
-            true => "add --confirm-disks, and check each older backup with `holdall backup verify --id`",
-            false => {
+        let confirm = "add --confirm-disks, and check each older backup with `holdall backup verify --id`";
+        let for_good = match (self.has(DESCRIPTION).await?, self.has(SPARE).await?) {
+            (true, _) => confirm.to_owned(),
+            (false, true) => format!("copy {SPARE} there to {DESCRIPTION}, {confirm}"),
+            (false, false) => {
                 "no backup there can be read any more; run `holdall backup remove`, and use a new folder"
+                    .to_owned()
             }
         };
         refuse(format!(

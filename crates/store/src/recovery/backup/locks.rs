@@ -8,9 +8,10 @@ use super::catalog::DIGESTS;
 use super::catalog::MANIFESTS;
 use super::catalog::PACKS;
 use super::catalog::PAGES;
+use super::description::DESCRIPTION;
+use super::description::SPARE;
 use super::parts::PARALLEL;
 use super::parts::folder;
-use super::repository::DESCRIPTION;
 use super::repository::OWNER;
 use super::repository::Repository;
 use super::target::TargetFiles;
@@ -45,7 +46,8 @@ impl Repository {
                 written_before: Timestamp::default(),
             });
         let folders = (0..=u8::MAX).map(folder).chain([PACKS, DIGESTS, PAGES, MANIFESTS].map(str::to_owned));
-        for start in folders.map(|folder| folder + "/").chain([DESCRIPTION, OWNER].map(str::to_owned)) {
+        for start in folders.map(|folder| folder + "/").chain([DESCRIPTION, SPARE, OWNER].map(str::to_owned))
+        {
             let files = bucket.versions(&start).await?;
             let due = files.iter().filter(|file| file.is_latest && file.modified >= written_before);
             stream::iter(due)

@@ -4,7 +4,7 @@
 //!   copy new parts ─▶ snapshot ─▶ rows that the last backup lacks, and their parts ─▶ manifest ─▶ delete old backups
 //! ```
 //!
-//! `target` and `repository` are the files, `catalog` and `segments` the rows in them, and `parts` and `archived` the part files. `create`,
+//! `target`, `repository` and `description` are the files, `catalog` and `segments` the rows in them, and `parts` and `archived` the part files. `create`,
 //! `prune`, `verify`, `restore_all` and `restore_bucket` are the operations. `admission` and `retention` decide which backups are
 //! made and kept, and `watch` examines the targets in between. This file has the plans, which the job `backup` follows. `docs/internals/format.md` describes the bytes.
 //!
@@ -18,6 +18,7 @@ pub(super) mod archived;
 pub(crate) mod catalog;
 mod create;
 mod damage;
+mod description;
 mod disks;
 mod locks;
 pub(super) mod parts;
@@ -205,7 +206,7 @@ impl Backups<'_> {
         if collected.is_ok() {
             repository.files.delete_tombstones(plan).await?;
         }
-        repository.raise_format().await?;
+        repository.renew_description().await?;
         repository.take_damage_of(plan).await?;
         let was_damaged = repository.remove_known_damage().await?;
         let created = self.create(&repository, origin, throttle).await;

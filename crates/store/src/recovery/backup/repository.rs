@@ -7,12 +7,14 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use serde::Deserialize;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sha2::Digest as _;
 use sha2::Sha256;
 
+use super::description::DESCRIPTION;
+use super::description::RepositoryDescription;
+use super::description::StoredDescription;
 use super::target::TargetFiles;
 use crate::auth::Secret;
 use crate::auth::key_of_passphrase;
@@ -29,24 +31,10 @@ use crate::store::Machine;
 use crate::sys::disk::PoolWitnesses;
 use crate::sys::entropy::Entropy;
 
-/// Name of the file that describes the repository.
-pub(super) const DESCRIPTION: &str = "holdall-backup.json";
-
 /// Name of the file with the id of the deployment that writes the backups.
 pub(super) const OWNER: &str = "owner";
 
 const DIGEST_BYTES: usize = 32;
-
-/// The content of [`DESCRIPTION`]. It is the only file that is never encrypted.
-#[derive(Serialize, Deserialize)]
-struct RepositoryDescription {
-    /// Format of the newest release that has written a backup; 1 for all up to format 13.
-    format: u16,
-    /// Random hexadecimal digits, for the key and for the digests of rows.
-    salt: String,
-    /// An empty text that is sealed with the key, in hexadecimal digits. Only encrypted repositories have it.
-    key_check: Option<String>,
-}
 
 /// An open repository.
 pub struct Repository {
@@ -57,6 +45,8 @@ pub struct Repository {
     reads_back: bool,
     /// Set while a backup writes to a pool.
     pub(super) witnesses: Option<Arc<Mutex<PoolWitnesses>>>,
+    /// The file of the description that could not be used when the repository was opened.
+    pub(super) bad_description: Option<&'static str>,
     /// Set if a reader has found damage.
     pub(super) has_damage: AtomicBool,
     /// Set if the target has refused the record of that.
@@ -73,7 +63,7 @@ impl Repository {
     pub async fn open(target: &BackupTarget, machine: &Machine) -> Result<Self, RecoveryError> {
         let (files, place) = (TargetFiles::new(target, Arc::clone(&machine.clock))?, &target.location);
         files.check_mounted().await?;
-        let Some(bytes) = files.get(DESCRIPTION).await? else {
+        let Some(StoredDescription { description, bad_file }) = files.description().await? else {
             let advice = match files {
                 TargetFiles::Folder(..) => "; is its disk mounted?",
                 TargetFiles::Bucket(_) => {
@@ -85,8 +75,6 @@ impl Repository {
                 "{place} has no backups: {DESCRIPTION} is missing{advice}"
             )));
         };
-        let description: RepositoryDescription =
-            serde_json::from_slice(&bytes).map_err(|_| damaged(DESCRIPTION))?;
         if description.format > DATA_FORMAT {
             return refuse(format!(
                 "the backups in {place} have the format {}, which needs a later release",
@@ -94,6 +82,7 @@ impl Repository {
             ));
         }
         let repository = Self::new(files, description.salt, target, machine).await?;
+        let repository = Self { bad_description: bad_file, ..repository };
         match (&repository.key, description.key_check) {
             (None, None) => Ok(repository),
             (None, Some(_)) => refuse(format!("the backups in {place} are encrypted; give their passphrase")),
@@ -116,7 +105,7 @@ impl Repository {
     ) -> Result<Self, RecoveryError> {
         let files = TargetFiles::new(target, Arc::clone(&machine.clock))?;
         files.check_mounted().await?;
-        if files.get(DESCRIPTION).await?.is_none() {
+        if files.description().await?.is_none() {
             // A new repository would take the files of the old one for damaged or unused, and delete them.
             if files.is_used().await? {
                 let reason =
@@ -130,7 +119,7 @@ impl Repository {
                 new.key.as_ref().map(|key| hex::encode(key.seal(&[], DESCRIPTION, new.entropy.as_ref())));
             let description =
                 RepositoryDescription { format: DATA_FORMAT, salt: new.salt.clone(), key_check };
-            new.files.put(DESCRIPTION, serde_json::to_vec(&description).unwrap_or_default().into()).await?;
+            new.files.put_description(description).await?;
         }
         Self::open(target, machine).await
     }
@@ -159,6 +148,7 @@ impl Repository {
             key,
             reads_back: false,
             witnesses: None,
+            bad_description: None,
             has_damage: AtomicBool::new(false),
             has_unrecorded_damage: AtomicBool::new(false),
             entropy,
@@ -168,15 +158,12 @@ impl Repository {
         })
     }
 
-    /// Records the format of this release, so that earlier releases neither restore nor prune its backups.
-    pub(super) async fn raise_format(&self) -> Result<(), RecoveryError> {
-        let bytes = self.files.get(DESCRIPTION).await?.unwrap_or_default();
-        let old: RepositoryDescription = serde_json::from_slice(&bytes).map_err(|_| damaged(DESCRIPTION))?;
-        if old.format < DATA_FORMAT {
-            let new = RepositoryDescription { format: DATA_FORMAT, ..old };
-            self.files.put(DESCRIPTION, serde_json::to_vec(&new).unwrap_or_default().into()).await?;
-        }
-        Ok(())
+    /// Replaces a bad file of the description, and records the format of this release, so that earlier releases neither restore nor
+    /// prune its backups.
+    pub(super) async fn renew_description(&self) -> Result<(), RecoveryError> {
+        let stored = self.files.description().await?.ok_or_else(|| damaged(DESCRIPTION))?.description;
+        let format = stored.format.max(DATA_FORMAT);
+        Ok(self.files.put_description(RepositoryDescription { format, ..stored }).await?)
     }
 
     /// Sets whether each new file is read again and compared.

@@ -41,12 +41,14 @@ use crate::store::fixture::body;
 use crate::store::fixture::name;
 
 use super::catalog::RowSegment;
+use super::description::DESCRIPTION;
+use super::description::SPARE;
 use super::repository::Repository;
 use super::segments::SegmentWriter;
 use super::target::BackupTarget;
 use super::watch::BackupWatch;
 
-async fn open(folder: &TempDir, passphrase: Option<&str>) -> Result<Repository, RecoveryError> {
+pub(super) async fn open(folder: &TempDir, passphrase: Option<&str>) -> Result<Repository, RecoveryError> {
     let location = folder.path().to_str().unwrap().to_owned();
     let target = BackupTarget {
         location,
@@ -122,22 +124,6 @@ async fn a_file_under_another_name_is_damaged() {
         assert!(matches!(repository.get::<String>("other").await, Err(RecoveryError::Damaged { .. })));
         assert!(matches!(open(&folder, Some("another")).await, Err(RecoveryError::Refused(_))));
     }
-}
-
-#[tokio::test]
-async fn the_format_of_a_target_is_raised_and_a_higher_one_is_refused() {
-    let folder = tempfile::tempdir().unwrap();
-    open(&folder, Some("passphrase")).await.unwrap();
-    let path = folder.path().join("holdall-backup.json");
-    let current = std::fs::read_to_string(&path).unwrap();
-    let with_format = |format: u16| current.replace(r#""format":14"#, &format!(r#""format":{format}"#));
-    std::fs::write(&path, with_format(1)).unwrap();
-    let repository = open(&folder, Some("passphrase")).await.unwrap();
-    assert_ne!(std::fs::read_to_string(&path).unwrap(), current, "a restore only reads");
-    repository.raise_format().await.unwrap();
-    assert_eq!(std::fs::read_to_string(&path).unwrap(), current);
-    std::fs::write(&path, with_format(15)).unwrap();
-    assert!(matches!(open(&folder, Some("passphrase")).await, Err(RecoveryError::Refused(_))));
 }
 
 #[tokio::test]
@@ -453,7 +439,7 @@ async fn what_happens_to_a_target_is_reported_until_the_next_backup() {
         assert!(problem().await.contains("another deployment"));
         repository.claim(&backups.deployment().await.unwrap(), true).await.unwrap();
         let newest = repository.backup_ids().await.unwrap().pop().unwrap();
-        for file in [root.join("holdall-backup.json"), root.join("backups").join(&newest)] {
+        for file in [DESCRIPTION, SPARE, &format!("backups/{newest}")].map(|name| root.join(name)) {
             let sound = std::fs::read(&file).unwrap();
             std::fs::write(&file, "damage").unwrap();
             assert!(problem().await.contains("damaged"));

@@ -58,9 +58,13 @@ impl Repository {
         manifest: &BackupManifest,
         removes: bool,
     ) -> Result<BackupFindings, RecoveryError> {
-        let findings = self.read_all(manifest, removes).await?;
+        let mut findings = self.read_all(manifest, removes).await?;
         if findings.damaged > 0 {
             self.mark_damaged().await;
+        }
+        if let Some(name) = self.bad_description {
+            findings.damaged += 1;
+            findings.problems.push(format!("{name} is missing or damaged; its second copy was used"));
         }
         Ok(findings)
     }

@@ -9,7 +9,8 @@ use futures_util::stream;
 
 use super::Backups;
 use super::damage::DAMAGE_MARK;
-use super::repository::DESCRIPTION;
+use super::description::DESCRIPTION;
+use super::description::SPARE;
 use super::target::TargetFiles;
 use crate::meta::records::BackupPlan;
 use crate::recovery::RecoveryError;
@@ -78,7 +79,7 @@ impl Backups<'_> {
     /// Returns the problem of the backups in a target. Of their files, it reads only the newest manifest.
     async fn examine(self, plan: &BackupPlan) -> Result<Option<String>, RecoveryError> {
         let files = TargetFiles::new(&self.unseal(&plan.target)?, self.store.machine().clock)?;
-        if !files.has(DESCRIPTION).await? {
+        if !files.has(DESCRIPTION).await? && !files.has(SPARE).await? {
             return refuse(format!(
                 "{DESCRIPTION} is missing; the target was emptied, or its disk is not mounted"
             ));
@@ -105,6 +106,8 @@ impl Backups<'_> {
             Some("no longer has the last backup")
         } else if repository.files.has(DAMAGE_MARK).await? {
             Some("has damaged files, as a verification, a restore or a repair has found")
+        } else if repository.bad_description.is_some() {
+            Some("has a missing or damaged copy of holdall-backup.json")
         } else {
             match repository.manifest(None).await {
                 Err(RecoveryError::Damaged { .. }) => Some("has a damaged newest backup"),
