@@ -2,6 +2,8 @@
 //!
 //! The record is a file in the target, because commands read backups without a server. A server also keeps it in the plan until its
 //! next backup, so that the status shows it at once, and a read-only target does not lose it.
+//!
+//! A backup takes the record over when it begins, and deletes only its own. So damage that a reader finds meanwhile stays recorded.
 
 use std::sync::atomic::Ordering;
 
@@ -14,7 +16,13 @@ use crate::recovery::RecoveryError;
 use crate::store::Error;
 
 /// Name of the empty file that a verification, a restore or a rescue leaves if it has found damage.
-pub(super) const DAMAGE_MARK: &str = "damaged";
+const DAMAGE_MARK: &str = "damaged";
+
+/// Name of the empty file that replaces [`DAMAGE_MARK`] from the start of a backup until one has passed its verification.
+const REPAIR_MARK: &str = "repairing";
+
+/// The finding about a target with one of these files.
+const FINDING: &str = "has damaged files, as a verification, a restore or a repair has found";
 
 impl Repository {
     /// Awaits work that reads a backup, and records the damage at which it fails.
@@ -44,13 +52,24 @@ impl Repository {
         }
     }
 
-    /// Moves the record of damage from the plan into the target.
-    pub(super) async fn take_damage_of(&self, plan: &mut BackupPlan) -> Result<(), Error> {
-        if plan.has_damage {
-            self.files.put(DAMAGE_MARK, Bytes::new()).await?;
+    /// Takes over the records of damage in the plan and in the target. Returns whether a repair is needed.
+    pub(super) async fn begin_repair(&self, plan: &mut BackupPlan) -> Result<bool, Error> {
+        if plan.has_damage || self.files.has(DAMAGE_MARK).await? {
+            self.files.put(REPAIR_MARK, Bytes::new()).await?;
+            self.files.delete(DAMAGE_MARK).await?;
             plan.has_damage = false;
         }
-        Ok(())
+        self.files.has(REPAIR_MARK).await
+    }
+
+    /// Records that a new backup has passed its verification.
+    pub(super) async fn end_repair(&self) -> Result<(), Error> {
+        self.files.delete(REPAIR_MARK).await
+    }
+
+    /// Returns the finding about the damage that is recorded in the target.
+    pub(super) async fn recorded_damage(&self) -> Result<Option<&'static str>, Error> {
+        Ok((self.files.has(DAMAGE_MARK).await? || self.files.has(REPAIR_MARK).await?).then_some(FINDING))
     }
 }
 

@@ -207,8 +207,10 @@ impl Backups<'_> {
             repository.files.delete_tombstones(plan).await?;
         }
         repository.renew_description().await?;
-        repository.take_damage_of(plan).await?;
-        let was_damaged = repository.remove_known_damage().await?;
+        let was_damaged = repository.begin_repair(plan).await?;
+        if was_damaged {
+            repository.remove_damaged_files().await?;
+        }
         let created = self.create(&repository, origin, throttle).await;
         disks::keep_witnesses(plan, repository.witnesses.as_deref());
         if created.is_err() && repository.witnesses.is_some() {
@@ -237,8 +239,9 @@ impl Backups<'_> {
             plan.verified = Some(time);
         }
         if was_damaged {
-            repository.files.delete(damage::DAMAGE_MARK).await?;
+            repository.end_repair().await?;
         }
+        plan.finding = repository.recorded_damage().await?.map(watch::with_remedy);
         repository.files.end_on_pool(plan).await?;
         plan.last_repository.clone_from(&repository.salt);
         plan.hazard = self.hazard_of(&repository.files).await?;
@@ -252,19 +255,7 @@ impl Backups<'_> {
         }
         let pruned = repository.prune(plan, self.store).await;
         plan.pooled = repository.files.pooled_backups().await?;
-        match repository.extend_locks(&manifest.summary.id, plan.locks).await {
-            Ok(None) if plan.locks.is_some() && plan.requested.is_none() => {
-                let unlocked = "the backup was written, but the target no longer locks new files; `holdall backup create` accepts that";
-                plan.omission.get_or_insert_with(|| unlocked.to_owned());
-            }
-            Ok(locks) => plan.locks = locks,
-            Err(error) => {
-                let unlocked = format!(
-                    "the backup was written, but its object locks were not extended, which needs s3:ListBucketVersions and s3:PutObjectRetention: {error}"
-                );
-                add_omission(plan, unlocked);
-            }
-        }
+        extend_locks(&repository, plan, &manifest.summary.id).await;
         let oldest = pruned.map_err(|error| {
             let is_damage = matches!(error, RecoveryError::Damaged { .. });
             let advice = "; find the damaged backup with `holdall backup verify --id`, and remove it with `holdall backup delete`";
@@ -320,6 +311,23 @@ impl Backups<'_> {
         let target = plain.and_then(|plain| transfer::decode(&plain));
         target
             .map_or_else(|| refuse("its keys were sealed with another master key; run the command again"), Ok)
+    }
+}
+
+/// Extends the object locks after the backup `id`, and writes the result into the plan.
+async fn extend_locks(repository: &Repository, plan: &mut BackupPlan, id: &str) {
+    match repository.extend_locks(id, plan.locks).await {
+        Ok(None) if plan.locks.is_some() && plan.requested.is_none() => {
+            let unlocked = "the backup was written, but the target no longer locks new files; `holdall backup create` accepts that";
+            plan.omission.get_or_insert_with(|| unlocked.to_owned());
+        }
+        Ok(locks) => plan.locks = locks,
+        Err(error) => {
+            let unlocked = format!(
+                "the backup was written, but its object locks were not extended, which needs s3:ListBucketVersions and s3:PutObjectRetention: {error}"
+            );
+            add_omission(plan, unlocked);
+        }
     }
 }
 

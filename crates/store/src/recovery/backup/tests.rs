@@ -32,6 +32,7 @@ use crate::s3::name::BucketName;
 use crate::store::KeyRingCodec;
 use crate::store::NewObject;
 use crate::store::RecoveryKeys;
+use crate::store::Throttle;
 use crate::store::Unthrottled;
 use crate::store::fixture::Fixture;
 use crate::store::fixture::LARGE;
@@ -456,6 +457,33 @@ async fn what_happens_to_a_target_is_reported_until_the_next_backup() {
         backups.request(&target, options).await.unwrap_err();
         assert!(problem().await.contains("has failed"));
     }
+}
+
+/// Records damage in a target whenever a backup has copied something.
+struct ReaderWithDamage<'a>(&'a Repository);
+
+impl Throttle for ReaderWithDamage<'_> {
+    async fn spent(&self, _: u64, _: Duration) {
+        self.0.mark_damaged().await;
+    }
+}
+
+#[tokio::test]
+async fn damage_that_is_found_during_a_repair_stays_recorded() {
+    let (fixture, folder) = (with_keys(Fixture::new(1, 1)), tempfile::tempdir().unwrap());
+    let target =
+        BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() };
+    let backups = fixture.store.backups();
+    let request = async || backups.request(&target, BackupOptions::default()).await.unwrap();
+    let problem = async || backups.plans().await.unwrap()[0].problem(fixture.store.now());
+    backups.run(&request().await, &Unthrottled).await.unwrap();
+    let reader = open(&folder, None).await.unwrap();
+    reader.mark_damaged().await;
+
+    backups.run(&request().await, &ReaderWithDamage(&reader)).await.unwrap();
+    assert!(problem().await.unwrap().contains("has damaged files"));
+    backups.run(&request().await, &Unthrottled).await.unwrap();
+    assert_eq!((problem().await, reader.recorded_damage().await.unwrap()), (None, None));
 }
 
 #[test]

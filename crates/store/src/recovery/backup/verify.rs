@@ -7,7 +7,6 @@ use futures_util::StreamExt as _;
 use futures_util::stream;
 use serde::Serialize;
 
-use super::damage::DAMAGE_MARK;
 use super::parts::PARALLEL;
 use super::parts::PartFolder;
 use super::parts::by_folder;
@@ -94,18 +93,14 @@ impl Repository {
         Ok(verification.findings)
     }
 
-    /// Deletes the damaged files of the newest backup, if some were found. The next backup then writes them again.
-    /// Returns whether there was damage. A damaged list of files can hide further ones, so that backup must be verified too.
-    pub(super) async fn remove_known_damage(&self) -> Result<bool, RecoveryError> {
-        if !self.files.has(DAMAGE_MARK).await? {
-            return Ok(false);
-        }
+    /// Deletes the damaged files of the newest backup, so that the next one writes them again. A damaged list of files can hide
+    /// further ones, so that backup must be verified too.
+    pub(super) async fn remove_damaged_files(&self) -> Result<(), RecoveryError> {
         match self.manifest(None).await {
-            Ok(manifest) => drop(self.read_all(&manifest, true).await?),
-            Err(RecoveryError::Store(error)) => return Err(error.into()),
-            Err(_) => {}
+            Ok(manifest) => self.read_all(&manifest, true).await.map(drop),
+            Err(RecoveryError::Store(error)) => Err(error.into()),
+            Err(_) => Ok(()),
         }
-        Ok(true)
     }
 
     /// Fails if a backup has damaged files, and deletes them.

@@ -8,7 +8,6 @@ use futures_util::StreamExt as _;
 use futures_util::stream;
 
 use super::Backups;
-use super::damage::DAMAGE_MARK;
 use super::description::DESCRIPTION;
 use super::description::SPARE;
 use super::target::TargetFiles;
@@ -67,6 +66,11 @@ impl BackupWatch {
     }
 }
 
+/// Returns the finding about a problem that the next backup ends.
+pub(super) fn with_remedy(problem: &str) -> String {
+    format!("{problem}; run `holdall backup create`")
+}
+
 /// Returns the finding about a target that cannot be read. Without a schedule, its disk may be kept offline.
 fn unreachable(plan: &BackupPlan, reason: &str) -> Option<String> {
     match plan.every {
@@ -87,7 +91,7 @@ impl Backups<'_> {
         match self.examine_repository(plan).await {
             Err(error @ RecoveryError::Store(_)) => Err(error),
             Err(error) => Ok(Some(format!("cannot be used: {error}"))),
-            Ok(problem) => Ok(problem.map(|problem| format!("{problem}; run `holdall backup create`"))),
+            Ok(problem) => Ok(problem.map(with_remedy)),
         }
     }
 
@@ -104,8 +108,8 @@ impl Backups<'_> {
             Some("has no backup any more")
         } else if last.is_some_and(|last| !ids.contains(&last.id)) {
             Some("no longer has the last backup")
-        } else if repository.files.has(DAMAGE_MARK).await? {
-            Some("has damaged files, as a verification, a restore or a repair has found")
+        } else if let Some(finding) = repository.recorded_damage().await? {
+            Some(finding)
         } else if repository.bad_description.is_some() {
             Some("has a missing or damaged copy of holdall-backup.json")
         } else {
