@@ -1,7 +1,8 @@
 //! Reads a blob from its copies.
 //!
 //! If a copy is bad, the next one is read. If a copy is slow, the next one is read as well, and the first
-//! verified result is used. The time until then depends on the recent latencies of the volumes.
+//! verified result is used. The time until then depends on the recent latencies of the volumes. If no copy has
+//! the whole range, each block is tried by itself. So a blob can be read while each of its blocks is good in some copy.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -10,6 +11,7 @@ use std::time::Instant;
 
 use bytes::Buf as _;
 use bytes::Bytes;
+use bytes::BytesMut;
 use futures_util::StreamExt as _;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
@@ -26,6 +28,7 @@ use crate::sys::timer;
 use crate::sys::timer::timeout_at;
 use crate::volume;
 use crate::volume::AlignedBuffer;
+use crate::volume::BLOCK_BYTES;
 use crate::volume::DiskOperation;
 use crate::volume::PartReader;
 use crate::volume::PartTail;
@@ -57,6 +60,8 @@ pub(crate) struct OpenPart {
     /// Read of the next range, which was started before the range is requested.
     read_ahead: Option<(Range<u64>, StartedRead)>,
     untried: VecDeque<Candidate>,
+    /// Volumes whose copy is bad. Its other blocks may be good.
+    damaged: Vec<Candidate>,
     /// Number of bad and missing copies since the last call of [`OpenPart::take_bad`].
     pub(super) bad: usize,
     /// Tail of the blob, if it is compressed.
@@ -86,6 +91,7 @@ impl OpenPart {
             current: None,
             read_ahead: None,
             untried: candidates.collect(),
+            damaged: Vec::new(),
             bad: 0,
             compressed_tail: None,
             last_error: None,
@@ -111,7 +117,26 @@ impl OpenPart {
     pub(crate) async fn read(&mut self, range: Range<u64>) -> Result<Bytes, Error> {
         let read_ahead = self.read_ahead.take().filter(|(ahead, _)| *ahead == range).map(|(_, read)| read);
         let first = read_ahead.or_else(|| self.start_current(&range));
-        self.read_hedged(first, Some(range)).await.ok_or_else(|| self.no_copy_error())
+        match self.read_hedged(first, Some(range.clone())).await {
+            Some(bytes) => Ok(bytes),
+            None => Box::pin(self.combine_blocks(range)).await.ok_or_else(|| self.no_copy_error()),
+        }
+    }
+
+    /// Reads each block of a range from any of the damaged copies.
+    async fn combine_blocks(&mut self, mut range: Range<u64>) -> Option<Bytes> {
+        let mut joined = BytesMut::new();
+        loop {
+            let block = range.start..range.end.min((range.start + 1).next_multiple_of(BLOCK_BYTES as u64));
+            range.start = block.end;
+            let current = self.current.as_ref().map(|(candidate, _)| candidate.slot.id());
+            self.untried = self.damaged.iter().filter(|it| Some(it.slot.id()) != current).cloned().collect();
+            let first = self.start_current(&block);
+            joined.extend_from_slice(&self.read_hedged(first, Some(block)).await?);
+            if range.is_empty() {
+                return Some(joined.freeze());
+            }
+        }
     }
 
     /// Reads and verifies a range that fits into the empty `buffer`, if it is in the page cache and the
@@ -239,15 +264,21 @@ impl OpenPart {
 
     /// Records and logs that a copy could not be read.
     fn record_failure(&mut self, candidate: &Candidate, failure: &VolumeFailure, was_open: bool) {
-        let is_expected = was_open || candidate.is_home;
-        if failure.is_bad_copy() || (failure.is_not_found() && is_expected) {
-            self.bad += 1;
-        }
+        let (blob, volume, is_expected) = (self.blob, candidate.slot.id(), was_open || candidate.is_home);
         self.has_unreachable_volume |= !failure.is_of_copy();
         if !failure.is_not_found() {
             self.last_error = Some(failure.to_string());
         }
-        let (blob, volume) = (self.blob, candidate.slot.id());
+        // Each copy is counted and logged once.
+        if self.damaged.iter().any(|damaged| damaged.slot.id() == volume) {
+            return;
+        }
+        if failure.is_bad_copy() {
+            self.damaged.push(candidate.clone());
+        }
+        if failure.is_bad_copy() || (failure.is_not_found() && is_expected) {
+            self.bad += 1;
+        }
         match failure {
             // This was logged when the volume failed or became absent.
             VolumeFailure::Failed | VolumeFailure::Absent => {}

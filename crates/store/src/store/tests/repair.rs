@@ -94,7 +94,7 @@ async fn repair_replaces_a_damaged_copy_with_an_identical_file() {
 }
 
 #[tokio::test]
-async fn repair_combines_the_valid_blocks_of_damaged_copies() {
+async fn reads_and_the_repair_combine_the_valid_blocks_of_damaged_copies() {
     // In different buffers, in the first one, and at the end, which is no whole block.
     let last = LARGE / BLOCK_BYTES;
     for blocks in [[0, 5, 10], [0, 1, 3], [last, last - 1, last]] {
@@ -102,7 +102,7 @@ async fn repair_combines_the_valid_blocks_of_damaged_copies() {
     }
 }
 
-/// Damages one of these blocks in each of three copies, and expects three sound ones from a repair.
+/// Damages one of these blocks in each of three copies, and expects the content from a read, and three sound copies from a repair.
 async fn combines(blocks: [usize; 3]) {
     let fixture = Fixture::new(3, 3);
     let bucket = fixture.bucket("bucket").await;
@@ -112,8 +112,12 @@ async fn combines(blocks: [usize; 3]) {
     for (number, path) in &files {
         change(path, |bytes| bytes[blocks[*number] * BLOCK_BYTES] ^= 1);
     }
-    let blob = blob_of(&files[0].1);
-    queue(&fixture, blob, 1);
+    let (blob, object) = (blob_of(&files[0].1), fixture.object(&bucket, "key").await.unwrap());
+    for range in [7..LARGE - 7, 0..LARGE] {
+        let read = fixture.read(&object, range.start as u64..range.end as u64).await.unwrap();
+        assert!(read == body(1, LARGE)[range], "{blocks:?}");
+    }
+    assert_eq!(fixture.repairs().len(), 1);
     let restored = fixture.store.maintenance().repair_blob(blob, &Unthrottled).await.unwrap();
     assert_eq!((restored.outcome, restored.copies), (RepairOutcome::Healthy, 3));
     files.iter().for_each(|(_, path)| assert!(std::fs::read(path).unwrap() == original));
