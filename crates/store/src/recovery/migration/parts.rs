@@ -15,6 +15,7 @@ use crate::meta::records::ReclaimTask;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
+use crate::store::transfer::blob::SliceReader;
 use crate::sys::timer;
 use crate::volume::BUFFER_BYTES;
 
@@ -97,17 +98,14 @@ impl BoundTarget {
     }
 
     async fn send_part<P: Throttle>(&self, store: &Store, blob: BlobId, throttle: &P) -> Result<u64, Error> {
-        let damaged = |reason: &str| Error::Damaged { blob, reason: reason.to_owned() };
-        let mut part = store.parts.open(blob).await?.ok_or_else(|| damaged("no copy was found"))?;
-        let (Some(length), Some(tail)) = (part.length(), part.tail()) else {
-            return Err(damaged("its tail cannot be read"));
-        };
+        let mut part = SliceReader::open(store, blob).await?;
+        let length = part.length();
         let mut sink = self.parts.create(blob, Some(length));
         let chunk = |from: u64| from..length.min(from + BUFFER_BYTES as u64);
         let mut range = chunk(0);
         while !range.is_empty() {
             let begun = timer::now();
-            let bytes = store.parts.read(&mut part, range.clone()).await?;
+            let bytes = part.read_range(range.clone()).await?;
             let next = chunk(range.end);
             if !next.is_empty() {
                 part.read_ahead(next.clone());
@@ -117,7 +115,7 @@ impl BoundTarget {
             throttle.spent(range.end - range.start, timer::since(begun)).await;
             range = next;
         }
-        sink.finish_copy(tail.into()).await?;
+        sink.finish_copy(part.tail()).await?;
         let written = self.parts.open(blob).await?;
         match written.is_some_and(|written| written.length() == length) {
             true => Ok(length),

@@ -40,6 +40,7 @@ use crate::sys::clock::SystemClock;
 use crate::sys::entropy::seeded;
 use crate::sys::metrics::Metrics;
 use crate::sys::timer;
+use crate::volume::BLOCK_BYTES;
 
 /// Part store in memory.
 #[derive(Default)]
@@ -318,6 +319,32 @@ fn clients_that_write_faster_than_the_copy_are_slowed_down() {
         let new = engines.open();
         let bucket = new.buckets().get(&BucketName::new("bucket").unwrap()).await.unwrap().unwrap();
         assert_eq!(new.buckets().usage(bucket.record.id).await.unwrap().objects, contents.len() as i64);
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+#[expect(clippy::disallowed_methods, reason = "damage from outside")]
+fn a_part_without_a_sound_copy_moves_and_is_queued_for_repair() {
+    let engines = Engines::create("migration_damage");
+    engines.database.run(async {
+        let old = Fixture::new(2, 2);
+        old.put(&*old.bucket("bucket").await, "key", &body(1, LARGE)).await;
+        for (number, path) in old.files() {
+            let mut bytes = std::fs::read(&path).unwrap();
+            bytes[number * BLOCK_BYTES] ^= 1;
+            std::fs::write(path, bytes).unwrap();
+        }
+        old.store.migrate(engines.target()).await.unwrap();
+        let mut queued = 0;
+        finish(&mut Migration::default(), &old, async |migration| {
+            if matches!(migration.phase, Phase::Compare) {
+                queued = old.repairs().len();
+            }
+        })
+        .await;
+        assert_eq!(queued, 1);
+        assert!(read_all(&engines.open()).await["key"] == body(1, LARGE));
     });
 }
 

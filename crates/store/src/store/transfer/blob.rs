@@ -1,5 +1,6 @@
 //! Reads and writes a part file in slices, with its payload as it is stored: compressed and encrypted.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -98,20 +99,36 @@ impl<'a> SliceReader<'a> {
         slice_count(self.length)
     }
 
+    pub(crate) const fn length(&self) -> u64 {
+        self.length
+    }
+
+    pub(crate) fn tail(&self) -> Bytes {
+        self.tail.clone()
+    }
+
+    /// Starts to read the range that is needed next.
+    pub(crate) fn read_ahead(&mut self, range: Range<u64>) {
+        self.part.read_ahead(range);
+    }
+
+    /// Reads and verifies a range that fits into a buffer.
+    pub(crate) async fn read_range(&mut self, range: Range<u64>) -> Result<Bytes, Error> {
+        let bytes = self.store.parts.read(&mut self.part, range).await;
+        let bad_copies = self.part.take_bad().max(usize::from(matches!(bytes, Err(Error::Damaged { .. }))));
+        if bad_copies > 0 {
+            Box::pin(self.store.blobs().report_bad_copies(self.blob, bad_copies)).await;
+        }
+        bytes
+    }
+
     /// Reads and verifies a slice.
     pub(crate) async fn read(&mut self, number: u32) -> Result<BlobSlice, Error> {
         let start = u64::from(number) * SLICE_BYTES;
         let end = self.length.min(start + SLICE_BYTES);
         let mut payload = BytesMut::with_capacity(end.saturating_sub(start) as usize);
         for from in (start..end).step_by(BUFFER_BYTES) {
-            let range = from..end.min(from + BUFFER_BYTES as u64);
-            let bytes = self.store.parts.read(&mut self.part, range).await;
-            let bad_copies =
-                self.part.take_bad().max(usize::from(matches!(bytes, Err(Error::Damaged { .. }))));
-            if bad_copies > 0 {
-                Box::pin(self.store.blobs().report_bad_copies(self.blob, bad_copies)).await;
-            }
-            payload.extend_from_slice(&bytes?);
+            payload.extend_from_slice(&self.read_range(from..end.min(from + BUFFER_BYTES as u64)).await?);
         }
         let tail = RawBytes(if number == 0 { self.tail.clone() } else { Bytes::new() });
         Ok(BlobSlice { blob: self.blob, number, tail, payload: RawBytes(payload.freeze()) })
