@@ -1,15 +1,20 @@
 //! Thinning forgets the saves that programs make through temporary names, but no document that was only given such a name.
 
+use std::time::Duration;
+
 use super::Server;
 use super::file_history::moment;
 use super::files::Person;
+use crate::store::trash::entries::KeySelection;
+use crate::sys::timer::TestClock;
 
-/// Sends requests: `+KEY` writes `size` bytes, `*KEY` does so as the root user, `-KEY` deletes, and `FROM>TO` renames.
+/// Sends requests: `+KEY` writes `size` bytes, `*KEY` does so as the root user, `0KEY` writes an empty file, `-KEY` deletes, and `FROM>TO` renames.
 async fn play(person: &Person<'_>, steps: &str, size: u64) {
     for step in steps.split(' ') {
         match (step.split_at(1), step.split_once('>')) {
             (_, Some((from, to))) => person.rename_over(from, to).await,
             (("-", key), _) => person.remove(key).await,
+            (("0", key), _) => assert_eq!(person.save(key, 0).await, 200, "{steps}"),
             (("*", key), _) => {
                 let (path, body) = (format!("/{}/{key}", person.home), vec![0; size as usize]);
                 assert_eq!(person.server.send("PUT", &path, &[], &body).await.status, 200, "{steps}");
@@ -31,6 +36,8 @@ async fn a_document_of_another_person_outlasts_thinning_under_any_temporary_name
         "doc>x.tmp x.tmp>old +old",
         "+c.tmp -c.tmp doc>x.tmp x.tmp>c.tmp -c.tmp +y.tmp y.tmp>c.tmp -c.tmp",
         "doc>old.Ab1 old.Ab1>old +old",
+        "doc>old.Abcd12 old.Abcd12>old +old +old",
+        "+old.Abcd12 doc>old.Abcd12 old.Abcd12>old +old +old",
         "doc>aside +doc doc>c.bak -c.bak aside>doc doc>c.bak -c.bak +c.bak -c.bak",
     ] {
         let server = Server::new();
@@ -54,12 +61,34 @@ async fn saves_through_unique_names_or_by_several_people_do_not_fill_the_trash()
         "+.d.Ab# d>d~ .d.Ab#>d",
         "+d.bak.Ab# d.bak.Ab#>d.bak +d -d.bak",
         "d>d.bak *d -d.bak",
+        // rsync, Qt and `sed -i`.
+        "+.d.Abcd# .d.Abcd#>d",
+        "+d.Abcd# d.Abcd#>d",
+        "0sedAbcd# +sedAbcd# sedAbcd#>d",
+        "d>d~ 0d +d",
     ] {
         let server = Server::new();
         let ada = server.registered("ada", 1000).await;
         play(&ada, "+d", 100).await;
-        for save in 0..20 {
+        for save in 10..30 {
             play(&ada, &steps.replace('#', &save.to_string()), 100).await;
         }
     }
+}
+
+#[actix_rt::test]
+async fn an_older_file_that_its_author_renames_over_another_outlasts_thinning() {
+    const SIZE: u64 = 77;
+    let Some(clock) = TestClock::take() else { return };
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    play(&ada, "+old +old.backup", SIZE).await;
+    clock.advance(Duration::from_secs(600));
+    play(&ada, "old.backup>old", 0).await;
+    play(&ada, &["+old"; 15].join(" "), 200).await;
+    let store = &server.fixture.store;
+    let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap().record.id;
+    let entries = store.trash().selected(home, KeySelection::Exact("old"), None, 100).await.unwrap();
+    let count = |size| entries.iter().filter(|entry| entry.version.record.head.size == size).count();
+    assert!(count(SIZE) == 2 && count(200) < 10, "{entries:?}");
 }

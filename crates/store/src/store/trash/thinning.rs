@@ -36,20 +36,37 @@ pub(super) struct Dispensable {
     heir: Option<(TrashEntry, TrashId)>,
 }
 
+/// Returns whether the author of some content has renamed it right after writing it. `arrival` is the entry of that rename at the new key.
+fn is_own_and_new(content: &records::Object, arrival: &TrashEntry) -> bool {
+    arrival.name.id.at.distance(content.head.modified) <= SAVE_TIME
+        && AuthorRole::Writer.read(content) == AuthorRole::Actor.read(&arrival.version.record)
+}
+
+/// Returns whether `other` can be the name that `mkstemp` has given the new content of `key` for rsync, Qt or sed. People use such names
+/// too, like `site.conf.backup`, so that alone proves no save.
+fn is_unique_name(other: &str, key: &str) -> bool {
+    const RANDOM_LETTERS: usize = 6;
+    let (folder, name) = key.split_at(key.rfind('/').map_or(0, |slash| slash + 1));
+    let random = |start: &String| other.strip_prefix(folder)?.strip_prefix(start.as_str());
+    let starts = [format!(".{name}."), format!("{name}."), "sed".to_owned()];
+    starts
+        .iter()
+        .filter_map(random)
+        .any(|it| it.len() == RANDOM_LETTERS && it.bytes().all(|byte| byte.is_ascii_alphanumeric()))
+}
+
 impl KeyHistory {
     /// Returns whether a rename has taken the oldest version of a document from this key. `arrival` is its entry at the next key.
     ///
     /// Programs rename files with ordinary names too: a new one that they have just written, or each version in turn.
     fn has_lost_original(&self, departure: &TrashEntry, arrival: &TrashEntry) -> bool {
         let (content, id) = (&departure.version.record, departure.name.id);
-        let is_own_and_new = id.at.distance(content.head.modified) <= SAVE_TIME
-            && AuthorRole::Writer.read(content) == AuthorRole::Actor.read(&arrival.version.record);
         let is_older_version = |it: &TrashEntry| {
             it.name.id < id
                 && it.name.id.kind == TrashKind::Renamed
                 && it.version.record.head.modified <= content.head.modified
         };
-        !is_temporary(self.key()) && !is_own_and_new && !self.entries.iter().any(is_older_version)
+        !is_temporary(self.key()) && !is_own_and_new(content, arrival) && !self.entries.iter().any(is_older_version)
     }
 
     /// Returns changes that can be dropped independently of each other.
@@ -96,11 +113,17 @@ impl KeyHistory {
     /// Returns the version or the metadata that has followed that of an entry, if a later one has replaced it too.
     fn superseded(&self, index: usize, now: Timestamp) -> Option<Dispensable> {
         let (earlier, kind) = (&self.entries[index], |entry: &TrashEntry| entry.name.id.kind);
-        // A file with a name of its own is no mere save, so one that was renamed over another stays.
-        let is_save = |from: &str| is_temporary(from) || is_temporary(&earlier.name.key);
+        // A file that was renamed over another stays, unless a program has written it for that purpose.
+        let is_save = |from: &str, arrival: &TrashEntry| {
+            is_temporary(from)
+                || is_temporary(&earlier.name.key)
+                || is_unique_name(from, &earlier.name.key)
+                    && self.content_after(index).is_some_and(|content| is_own_and_new(content, arrival))
+        };
         let belongs_to_next = |entry: &&TrashEntry| {
             earlier.is_removal()
-                && (kind(entry) == TrashKind::Changed || entry.renamed_from().is_some_and(is_save))
+                && (kind(entry) == TrashKind::Changed
+                    || entry.renamed_from().is_some_and(|from| is_save(from, entry)))
         };
         let next = index + 1 + self.entries[index + 1..].iter().take_while(belongs_to_next).count();
         let later = self.entries.get(next)?;
@@ -170,7 +193,9 @@ impl Trash<'_> {
             let Some(from) = entry.renamed_from() else { continue };
             let history = self.history_at(bucket, from, entry.name.id).await?;
             let earlier = history.entries_of(FileAt::Rename(entry.name.id));
-            let has_past = |it: &&TrashEntry| it.is_restore() || it.is_removal() && !is_temporary(from);
+            // Some clients create each file empty, before they write its content.
+            let is_version = |it: &TrashEntry| it.is_removal() && it.version.record.head.size > 0;
+            let has_past = |it: &&TrashEntry| it.is_restore() || is_version(it) && !is_temporary(from);
             renames += 1;
             let is_original = earlier.last().is_some_and(|last| history.has_lost_original(last, entry));
             if renames > RENAMES_MAX || is_original || earlier.iter().any(has_past) {
