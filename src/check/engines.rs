@@ -27,6 +27,9 @@ const PARALLEL: usize = 16;
 pub(crate) struct SharedReport {
     /// Reason why a server would refuse this database together with this part store.
     pub(crate) refusal: Option<String>,
+    /// `true` if that reason is a migration or a restore that has not finished.
+    #[serde(skip)]
+    is_unfinished: bool,
     /// Rows that contradict others.
     pub(crate) rows: RowFindings,
     /// Number of parts that are sound, and their bytes.
@@ -48,7 +51,7 @@ pub(crate) struct SharedReport {
 impl SharedReport {
     /// Returns whether every object can be read. Orphans only cost space.
     pub(crate) const fn is_clean(&self) -> bool {
-        self.rows.count == 0 && self.damaged_parts == 0 && self.unread_parts == 0
+        !self.is_unfinished && self.rows.count == 0 && self.damaged_parts == 0 && self.unread_parts == 0
     }
 }
 
@@ -74,7 +77,11 @@ pub(crate) fn run(
     if !engines.has_deployment {
         return Err(Error::Other("the database is empty: is this the right database?".to_owned()));
     }
-    let mut report = SharedReport { refusal: engines.mismatch, ..SharedReport::default() };
+    let mut report = SharedReport {
+        refusal: engines.mismatch,
+        is_unfinished: engines.is_unfinished,
+        ..SharedReport::default()
+    };
     crate::server::runtime()?.block_on(async {
         progress.stage("rows", 1);
         // The copies of a move would look like rows without their objects.

@@ -96,6 +96,9 @@ pub fn run(config: &Config, options: Options, progress: &dyn ProgressReporter) -
     } else {
         metadata.extend(others.into_iter().map(ReplicaSummary::unused));
     }
+    if let Some(reason) = replicas.first().and_then(Replica::unfinished_arrival) {
+        return Err(Error::Other(reason));
+    }
     replicas::compare_commits(&replicas, &mut findings);
     if options.deep {
         replicas::compare_rows(&replicas, progress, &mut findings)?;

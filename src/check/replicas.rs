@@ -18,6 +18,9 @@ use holdall_engines::meta::awaits_rebuild;
 use holdall_engines::meta::keys;
 use holdall_engines::meta::keys::SystemRow;
 use holdall_engines::meta::records::Commit;
+use holdall_engines::meta::records::Cursor;
+use holdall_store::store::binding::UNFINISHED_COPY;
+use holdall_store::store::binding::unfinished_restore;
 
 /// Maximum number of differences between two replicas that are described. Further ones are only counted.
 const DIFFERENCES_NAMED_MAX: u64 = 1000;
@@ -32,6 +35,14 @@ pub(super) struct Replica {
 }
 
 impl Replica {
+    /// Returns the reason why the rows are incomplete, if a migration or a restore has not finished. Their gaps are no damage.
+    pub(super) fn unfinished_arrival(&self) -> Option<String> {
+        let marker = |kind: SystemRow| self.meta.get::<Cursor>(&kind.row()).ok().flatten();
+        let restore = marker(SystemRow::UnfinishedRestore)
+            .map(|row| unfinished_restore(&String::from_utf8_lossy(&row.record.position)));
+        restore.or_else(|| marker(SystemRow::Incoming).map(|_| UNFINISHED_COPY.to_owned()))
+    }
+
     /// Returns the position in the history. The epoch comes first: commits that a later start did not see
     /// were never acknowledged.
     const fn position(&self) -> (u64, u64) {

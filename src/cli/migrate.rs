@@ -14,6 +14,7 @@ use super::secret;
 use super::settings;
 use super::terminal::say;
 use crate::server;
+use holdall_core::config::Loaded;
 use holdall_core::config::variable_for_key;
 use holdall_front::api::admin::wire::Engines;
 use holdall_front::api::admin::wire::Job;
@@ -48,6 +49,9 @@ pub(super) struct MigrateArgs {
     /// Move back: copy the data of these engines to new volumes on this machine
     #[arg(long, value_name = "DIR", num_args = 1..)]
     to_volumes: Vec<PathBuf>,
+    /// Give up an unfinished migration to volumes, and drop its change log from the database
+    #[arg(long, conflicts_with = "to_volumes")]
+    cancel: bool,
     /// With --to-volumes: number of parity shards on the new volumes [default: 0] [env: HOLDALL_PARITY]
     #[arg(long, value_name = "N", requires = "to_volumes")]
     parity: Option<String>,
@@ -70,6 +74,13 @@ pub(super) struct MigrateArgs {
 /// The server cannot be reached, or it refuses these engines.
 pub(super) fn run(args: &MigrateArgs) -> anyhow::Result<()> {
     let engines = args.engines()?;
+    if args.cancel {
+        server::migration::cancel_migration_to_volumes(&settings_for(args, &engines)?.config)?;
+        say!(
+            "The servers keep the data, and no migration to volumes is under way. The directories of an unfinished one can be deleted."
+        );
+        return Ok(());
+    }
     if !args.to_volumes.is_empty() {
         return move_back(args, &engines);
     }
@@ -99,8 +110,8 @@ impl MigrateArgs {
     }
 }
 
-/// Copies the data of shared engines to volumes of this machine.
-fn move_back(args: &MigrateArgs, engines: &Engines) -> anyhow::Result<()> {
+/// Returns the settings with which this process opens the engines.
+fn settings_for(args: &MigrateArgs, engines: &Engines) -> anyhow::Result<Loaded> {
     let one = |value: Option<&String>| value.into_iter().cloned().collect::<Vec<_>>();
     let flags = vec![
         ("storage.engines.metadata", one(Some(&engines.metadata))),
@@ -110,17 +121,25 @@ fn move_back(args: &MigrateArgs, engines: &Engines) -> anyhow::Result<()> {
         ("storage.engines.region", one(engines.region.as_ref())),
         ("storage.parity", one(args.parity.as_ref())),
     ];
-    let loaded = settings::for_storage(args.remote.config.as_ref(), flags)?;
+    settings::for_storage(args.remote.config.as_ref(), flags)
+}
+
+/// Copies the data of shared engines to volumes of this machine.
+fn move_back(args: &MigrateArgs, engines: &Engines) -> anyhow::Result<()> {
+    let loaded = settings_for(args, engines)?;
     say!("Copying all data. The servers can be used meanwhile.");
     let copied = progress::during("Copying", || {
         server::migration::migrate_to_volumes(&loaded.config, args.to_volumes.clone())
     });
-    let copied = copied.context("the data could not be moved; run the command again to continue, after `holdall check` if a part is damaged")?;
+    let (copied, targets) = copied.context("the data could not be moved")?;
     say!(
         "{} rows and {} in parts were copied, and writes paused for {:.1} s. Start `holdall serve` with these volumes.",
         copied.rows,
         human::size(copied.bytes),
         copied.pause.as_secs_f64()
     );
+    for target in targets {
+        say!("Backups to {target} then fail until you run `holdall backup create` for it with --take-over.");
+    }
     Ok(())
 }

@@ -32,7 +32,7 @@ pub fn start(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
 
 /// Copies a deployment from its shared engines to new volumes. Blocks the thread.
 pub fn migrate_to_volumes(config: &Config, volumes: Vec<PathBuf>) -> Result<CopiedBack, Error> {
-    server::migration::migrate_to_volumes(&config.internal(), volumes)
+    server::migration::migrate_to_volumes(&config.internal(), volumes).map(|(copied, _)| copied)
 }
 
 /// Waits while a deployment moves to the engines of these settings.

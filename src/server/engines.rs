@@ -144,6 +144,8 @@ pub(crate) struct InspectedEngines {
     pub(crate) store: Store,
     /// `false` before the first start of a server.
     pub(crate) has_deployment: bool,
+    /// `true` while a migration or a restore fills them.
+    pub(crate) is_unfinished: bool,
     /// Reason why a server would refuse them.
     pub(crate) mismatch: Option<String>,
 }
@@ -159,6 +161,7 @@ pub(crate) fn inspect(loaded: &Loaded) -> Result<InspectedEngines, Error> {
         .map_err(storage::start_error)?;
     Ok(InspectedEngines {
         has_deployment: runtime.block_on(store.engines().has_deployment())?,
+        is_unfinished: runtime.block_on(store.engines().is_unfinished())?,
         store,
         mismatch,
     })

@@ -19,11 +19,15 @@ use holdall_engines::meta::MetadataStore;
 use holdall_front::api::admin::AdminError;
 use holdall_front::api::admin::AdminErrorKind;
 use holdall_front::api::admin::wire;
+use holdall_store::recovery::Recovery as _;
 use holdall_store::recovery::migration::CopiedBack;
+use holdall_store::recovery::migration::MigrationError;
 use holdall_store::recovery::migration::MigrationTarget;
 use holdall_store::recovery::migration::Moved;
+use holdall_store::recovery::migration::has_ended;
 use holdall_store::recovery::migration::is_unfinished;
 use holdall_store::recovery::migration::moved;
+use holdall_store::store::binding::UNFINISHED_COPY;
 
 /// Connects to the engines in a request of an operator. Blocks the thread.
 pub(super) fn connect(engines: wire::Engines) -> Result<MigrationTarget, AdminError> {
@@ -59,10 +63,7 @@ pub(super) fn connect(engines: wire::Engines) -> Result<MigrationTarget, AdminEr
 /// refuses all changes: the new engines may be in use.
 pub(super) fn check_moved(metadata: &MetadataStore) -> Result<bool, Error> {
     if is_unfinished(metadata)? {
-        return Err(Error::Other(
-            "these volumes have an unfinished copy of a deployment; run `holdall migrate --to-volumes` again"
-                .to_owned(),
-        ));
+        return Err(Error::Other(UNFINISHED_COPY.to_owned()));
     }
     match moved(metadata)? {
         None => Ok(false),
@@ -78,29 +79,62 @@ pub(super) fn check_moved(metadata: &MetadataStore) -> Result<bool, Error> {
     }
 }
 
+/// Connects to the shared engines that the data moves out of, so their settings do not matter.
+fn connect_source(config: &Config) -> Result<SharedEngines, Error> {
+    let engines =
+        storage::connect(&config.storage.engines, &[], Arc::new(SystemClock), EngineAccess::Relaxed)?;
+    engines.ok_or_else(|| Error::Other("storage.engines is not set, so there is nothing to copy".to_owned()))
+}
+
 /// Copies the data of the shared engines of this configuration to new volumes, and ends the use of the engines. Blocks the
-/// thread.
+/// thread. Also returns the backup targets, for which the volumes are another deployment.
 ///
 /// # Errors
-/// The message tells the operator what is wrong. The same call continues.
-pub(crate) fn migrate_to_volumes(config: &Config, volumes: Vec<PathBuf>) -> Result<CopiedBack, Error> {
-    let machine = super::system_machine()?;
-    // The data leaves this database, so its settings do not matter.
-    let engines =
-        storage::connect(&config.storage.engines, &[], Arc::clone(&machine.clock), EngineAccess::Relaxed)?;
-    let Some(SharedEngines { metadata, parts }) = engines else {
-        return Err(Error::Other("storage.engines is not set, so there is nothing to copy".to_owned()));
-    };
+/// The message tells the operator what is wrong, and whether the same call continues.
+pub(crate) fn migrate_to_volumes(
+    config: &Config,
+    volumes: Vec<PathBuf>,
+) -> Result<(CopiedBack, Vec<String>), Error> {
+    let (machine, SharedEngines { metadata, parts }) = (super::system_machine()?, connect_source(config)?);
     let mut config = config.clone();
     (config.storage.engines, config.storage.volumes) = (Engines::default(), volumes);
     let opened = open_for_command(&config, &machine)?;
     let files = opened.credential_files();
     let root = credentials::load_or_generate(&config.credentials, &files, machine.entropy.as_ref())?;
     let (store, _) = open_store(&config, &opened, &root, &machine)?;
-    let copied = storage::runtime()?.block_on(store.copy_from_shared(metadata.first().clone(), parts));
+    let copied = storage::runtime()?.block_on(async {
+        let copied = store.copy_from_shared(metadata.first().clone(), parts).await?;
+        Ok((copied, store.backups().plans().await?.into_iter().map(|plan| plan.name).collect()))
+    });
     drop(store);
     if let Some(handles) = opened.into_handles() {
         handles.close();
     }
-    copied.map_err(|error| Error::Other(error.to_string()))
+    copied.map_err(|error| match error {
+        MigrationError::Refused(reason) => Error::Other(reason),
+        MigrationError::Store(error) => Error::Other(format!(
+            "{error}; run the command again to continue, after `holdall check` if a part is damaged"
+        )),
+    })
+}
+
+/// Ends a migration from the shared engines of this configuration to volumes. Blocks the thread.
+///
+/// # Errors
+/// The data has moved already, or the database does not answer.
+pub(crate) fn cancel_migration_to_volumes(config: &Config) -> Result<(), Error> {
+    let engines = connect_source(config)?;
+    storage::runtime()?.block_on(async {
+        if engines.metadata.first().is_retired().await? {
+            return Err(Error::Other("the data of this database has moved to volumes already".to_owned()));
+        }
+        if !has_ended(engines.metadata.first()).await? {
+            return Err(Error::Other("no server uses this database: is it the right one?".to_owned()));
+        }
+        engines.metadata.first().cancel_outgoing().await.map_err(|error| {
+            Error::Other(format!(
+                "{error}; run the command again, when no dump or other long transaction is running"
+            ))
+        })
+    })
 }

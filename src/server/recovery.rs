@@ -38,6 +38,7 @@ use holdall_store::recovery::standby::send::SiteSender;
 use holdall_store::store::Machine;
 use holdall_store::store::RecoveryKeys;
 use holdall_store::store::Store;
+use holdall_store::store::binding::unfinished_restore;
 
 const HELD: &str = "Lifecycle rules, the expiry of the trash, the archive, replication and events are held. If this deployment replaces \
                     its original, run `holdall adopt` after the start.";
@@ -226,9 +227,7 @@ fn check_stopped(store: &Store) -> Result<(), Error> {
 
 fn check_restored(store: &Store) -> Result<(), Error> {
     match runtime()?.block_on(store.backups().unfinished_restore())? {
-        Some(id) => Err(Error::Other(format!(
-            "the restore of the backup {id} has not finished; run `holdall backup restore` again"
-        ))),
+        Some(id) => Err(Error::Other(unfinished_restore(&id))),
         None => Ok(()),
     }
 }

@@ -27,6 +27,10 @@ const EMPTY_DATABASE: &str =
 pub(crate) const RETIRED: &str = "the data of this database has moved to volumes; delete the schema holdall_moved to use the \
                                   database for another deployment";
 
+/// Message about volumes that a migration has not filled completely.
+pub const UNFINISHED_COPY: &str =
+    "these volumes have an unfinished copy of a deployment; run `holdall migrate --to-volumes` again";
+
 /// Engines that a migration fills, and that are bound to the deployment.
 pub(crate) struct BoundTarget {
     pub(crate) name: String,
@@ -40,6 +44,31 @@ pub(crate) struct BoundTarget {
 /// The database does not answer.
 pub async fn is_incoming(metadata: &SqlMetadataStore) -> Result<bool, crate::meta::Error> {
     Ok(metadata.get::<Cursor>(&SystemRow::Incoming.row()).await?.is_some())
+}
+
+/// Returns the reason why the rows of a database are incomplete, if a migration or a restore still fills it.
+async fn unfinished_arrival(database: &SqlMetadataStore) -> Result<Option<String>, crate::meta::Error> {
+    if is_incoming(database).await? {
+        return Ok(Some("a migration to this database has not finished".to_owned()));
+    }
+    let restore = database.get::<Cursor>(&keys::recovery::unfinished_restore()).await?;
+    Ok(restore.map(|row| unfinished_restore(&String::from_utf8_lossy(&row.record.position))))
+}
+
+/// Returns the message about storage that has only a part of the backup `id`.
+pub fn unfinished_restore(id: &str) -> String {
+    format!("the restore of the backup {id} has not finished; run `holdall backup restore` again")
+}
+
+/// Returns the reason why a server would refuse a database and the part store of the same deployment, which has this URL.
+pub(crate) async fn refusal_of_servers(
+    database: &SqlMetadataStore,
+    (parts, url): (&RemotePartFiles, &str),
+) -> Result<Option<String>, crate::meta::Error> {
+    match unfinished_arrival(database).await? {
+        None => database.mismatch(parts.mark_object(url)).await,
+        reason => Ok(reason),
+    }
 }
 
 impl Store {
@@ -133,10 +162,16 @@ impl<'a> SharedEngineCalls<'a> {
                 }
             }
         }
-        match (database.mismatch(parts.mark_object(url)).await?, self.several_databases()) {
+        match (refusal_of_servers(database, (parts, url)).await?, self.several_databases()) {
             (None, Some(databases)) => Ok(databases.further_mismatch(&parts.further_marks(url)).await?),
             (mismatch, _) => Ok(mismatch),
         }
+    }
+
+    /// Returns whether a migration or a restore still fills the database.
+    pub async fn is_unfinished(self) -> Result<bool, Error> {
+        let Some((database, _)) = self.shared_engines() else { return Ok(false) };
+        Ok(database.has_tables() && unfinished_arrival(database).await?.is_some())
     }
 
     /// Returns whether the database has a deployment.
@@ -152,8 +187,8 @@ impl<'a> SharedEngineCalls<'a> {
             return Ok(Vec::new());
         };
         self.inspect_engines(url).await?;
-        if is_incoming(database).await? {
-            return Err(Error::unavailable("a migration to this database has not finished"));
+        if let Some(reason) = unfinished_arrival(database).await? {
+            return Err(Error::unavailable(reason));
         }
         let mut reconciled = Vec::new();
         if !databases.is_single() {

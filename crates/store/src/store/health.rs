@@ -347,6 +347,11 @@ impl StoreHealth<'_> {
                 parts.list().next().await.is_err(),
                 "the part store cannot be listed, so orphans are not found; allow its key s3:ListBucket",
             ),
+            (
+                database.outgoing().await?.is_some(),
+                "a migration to volumes has not finished, and its change log grows with every write; unless it is running, repeat it, \
+                 or run `holdall migrate --cancel`",
+            ),
         ];
         Ok(warnings.into_iter().filter(|(applies, _)| *applies).map(|(_, warning)| warning).collect())
     }

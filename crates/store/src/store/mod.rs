@@ -19,7 +19,7 @@
 pub(crate) mod archive;
 pub mod audit;
 pub mod authors;
-pub(crate) mod binding;
+pub mod binding;
 pub(crate) mod blobs;
 mod bucket_cache;
 pub mod bucket_index;

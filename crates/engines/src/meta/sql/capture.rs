@@ -1,7 +1,10 @@
 //! Moves the data out of a database that servers use: triggers record the keys of changed rows, and a lock pauses all writes at
 //! the end. Both are in the database, because any server may write.
+//!
+//! A key leaves the change log when it is read, so the log serves one copy. The newest one owns it, and the others cannot finish.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::SqlMetadataStore;
 use super::column;
@@ -14,8 +17,12 @@ use super::statements::Param;
 use super::statements::Statement;
 use super::statements::table;
 use crate::meta::Error;
+use crate::meta::Transaction;
 use crate::meta::keys::ColumnFamily;
 use crate::meta::keys::RowKey;
+use crate::meta::keys::SystemRow;
+use crate::meta::records::Cursor;
+use crate::sys::timer;
 
 /// Function of the triggers.
 const FUNCTION: &str = "CREATE TABLE IF NOT EXISTS holdall.changed (f text NOT NULL, k bytea NOT NULL); \
@@ -24,6 +31,13 @@ const FUNCTION: &str = "CREATE TABLE IF NOT EXISTS holdall.changed (f text NOT N
      INSERT INTO holdall.changed VALUES (TG_TABLE_NAME, int8send(coalesce(NEW.bucket, OLD.bucket))); \
      ELSIF TG_OP = 'DELETE' THEN INSERT INTO holdall.changed VALUES (TG_TABLE_NAME, OLD.k); \
      ELSE INSERT INTO holdall.changed VALUES (TG_TABLE_NAME, NEW.k); END IF; RETURN NULL; END $$";
+
+/// Owner of a change log that is being dropped. No copy has that id.
+const CANCELLED: &[u8] = b"cancelled";
+
+/// Attempts to drop the change log, and the pause between two. They outlast the commits of a busy server, but no dump.
+const DROP_ATTEMPTS: usize = 10;
+const DROP_PAUSE: Duration = Duration::from_millis(500);
 
 /// Pause of all writes to the database. It ends when this is dropped, or when the process ends.
 pub struct PausedWrites {
@@ -41,6 +55,63 @@ fn families() -> impl Iterator<Item = ColumnFamily> {
 }
 
 impl SqlMetadataStore {
+    /// Makes the copy with this id the owner of the change log, and records the changes from now on.
+    #[doc(hidden)]
+    pub async fn begin_outgoing(&self, id: &[u8]) -> Result<(), Error> {
+        self.set_outgoing(Some(id)).await?;
+        self.record_changes().await
+    }
+
+    /// Returns the id of the copy that owns the change log.
+    #[doc(hidden)]
+    pub async fn outgoing(&self) -> Result<Option<Vec<u8>>, Error> {
+        Ok(self.get::<Cursor>(&SystemRow::Outgoing.row()).await?.map(|row| row.record.position))
+    }
+
+    /// Drops the change log and its triggers, if there are any. A copy that still runs cannot finish afterwards.
+    #[doc(hidden)]
+    pub async fn cancel_outgoing(&self) -> Result<(), Error> {
+        self.set_outgoing(Some(CANCELLED)).await?;
+        // Readers of a table queue behind a statement that waits for it, so each one waits only briefly.
+        let triggers = families().map(|family| {
+            format!(
+                "SET LOCAL lock_timeout = '200ms'; DROP TRIGGER IF EXISTS record_change ON {}",
+                table(family)
+            )
+        });
+        let log = "DROP FUNCTION IF EXISTS holdall.record_change; DROP TABLE IF EXISTS holdall.changed";
+        let (steps, mut attempts) = (Vec::from_iter(triggers.chain([log.to_owned()])), 1..DROP_ATTEMPTS);
+        while let Err(error) = self.run_singly("drop the change log", steps.clone()).await {
+            attempts.next().ok_or(error)?;
+            timer::sleep(DROP_PAUSE).await;
+        }
+        self.set_outgoing(None).await
+    }
+
+    async fn set_outgoing(&self, id: Option<&[u8]>) -> Result<(), Error> {
+        let (row, mut transaction) = (SystemRow::Outgoing.row(), Transaction::new());
+        match id {
+            Some(id) => transaction.put(row, &Cursor { position: id.to_vec() }),
+            None => transaction.delete(row),
+        }
+        let committed = self.commit(transaction).await;
+        committed
+            .map(drop)
+            .map_err(|error| Error::database("write", "the owner of the change log", &error.to_string()))
+    }
+
+    /// Runs each statement in its own transaction, so that it waits for the running commits of one table only.
+    async fn run_singly(&self, action: &'static str, steps: Vec<String>) -> Result<(), Error> {
+        self.run(|engine| async move {
+            let link = engine.connect().await?;
+            for step in steps {
+                link.batch(&step).await.map_err(|error| failure(action, &error))?;
+            }
+            Ok(())
+        })
+        .await
+    }
+
     /// Records the keys of all rows that change after this call.
     pub async fn record_changes(&self) -> Result<(), Error> {
         let trigger = |family| {
@@ -50,23 +121,21 @@ impl SqlMetadataStore {
                 table(family)
             )
         };
-        let steps: Vec<String> =
-            std::iter::once(FUNCTION.to_owned()).chain(families().map(trigger)).collect();
-        self.run(|engine| async move {
-            let link = engine.connect().await?;
-            // Each trigger waits for the running commits of one table only.
-            for step in steps {
-                link.batch(&step).await.map_err(|error| failure("record changes", &error))?;
-            }
-            Ok(())
-        })
-        .await
+        let steps = std::iter::once(FUNCTION.to_owned()).chain(families().map(trigger));
+        self.run_singly("record changes", steps.collect()).await
     }
 
     /// Returns up to `limit` keys of changed rows, and forgets them. After an error, some may be lost, and only a comparison
     /// finds their rows.
     pub async fn take_changes(&self, limit: usize) -> Result<Vec<RowKey>, Error> {
-        let step = Step::new(Statement::TakeChanges, [Param::Number(limit as i64)]);
+        self.take_changes_of(&[], limit).await
+    }
+
+    /// The same for the copy with this id. It gets no key while another one owns the change log.
+    #[doc(hidden)]
+    pub async fn take_changes_of(&self, id: &[u8], limit: usize) -> Result<Vec<RowKey>, Error> {
+        let step =
+            Step::new(Statement::TakeChanges, [Param::Number(limit as i64), Param::Bytes(id.to_vec())]);
         let rows = self.run(|engine| async move { engine.scan(&step).await }).await?;
         let mut changed = Vec::with_capacity(rows.len());
         for row in &rows {
@@ -119,6 +188,22 @@ impl SqlMetadataStore {
         });
         Ok(found.await?.is_some_and(|count| count > 0))
     }
+
+    /// Returns whether another copy than the one with this id has retired the tables. Earlier releases did not record the id.
+    #[doc(hidden)]
+    pub async fn has_moved_elsewhere(&self, id: &[u8]) -> Result<bool, Error> {
+        let query = format!(
+            "SELECT count(*)::int FROM {RETIRED}.system WHERE k = 'migration/outgoing'::bytea AND position('\\x{}'::bytea IN v) = 0",
+            hex::encode(id)
+        );
+        self.run(|engine| async move {
+            let count = engine.connect().await?.number(&query).await;
+            Ok(count
+                .map_err(|error| failure("read the retired tables", &error))?
+                .is_some_and(|count| count > 0))
+        })
+        .await
+    }
 }
 
 impl PausedWrites {
@@ -126,7 +211,9 @@ impl PausedWrites {
     pub async fn retire_tables(self) -> Result<(), Error> {
         let Self { store, link } = self;
         store
-            .run(|_| async move {
+            .run(|engine| async move {
+                // A database that was added during the copy has buckets that the copy lacks.
+                schema::check_format(&engine, &link).await?;
                 let retired = link.batch(&format!("ALTER SCHEMA holdall RENAME TO {RETIRED}; COMMIT")).await;
                 retired.map_err(|error| failure("retire the tables", &error))
             })

@@ -112,8 +112,8 @@ pub(super) async fn check_format(engine: &Engine, link: &Link) -> Result<(), Err
     }
     if (stored >= ONE_OF_SEVERAL || stored == OLD_ONE_OF_SEVERAL) && !engine.knows_others {
         return Err(Error::refused(
-            "the metadata is in several databases: name the others in storage.engines.databases. `holdall migrate` needs a single \
-             database; see `holdall database remove`"
+            "the metadata is in several databases: a server needs the others in storage.engines.databases, and `holdall migrate` \
+             needs a single database; see `holdall database remove`"
                 .to_owned(),
         ));
     }

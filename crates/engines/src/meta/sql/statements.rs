@@ -111,7 +111,7 @@ pub(super) enum Statement {
     GetRows(ColumnFamily),
     /// Returns those blobs that have no reference: `blobs`.
     Unreferenced,
-    /// Deletes and returns the names of changed rows: `limit`.
+    /// Deletes and returns the names of changed rows, unless another copy owns the change log: `limit, owner`.
     TakeChanges,
     /// Returns the counters of all buckets.
     AllUsage,
@@ -193,8 +193,9 @@ impl Statement {
                 format!("SELECT k, v FROM {} WHERE k = ANY($1::bytea[])", table(family))
             }
             Self::Unreferenced => unreferenced(),
-            Self::TakeChanges => "DELETE FROM holdall.changed WHERE ctid = ANY(ARRAY(SELECT ctid FROM \
-                 holdall.changed LIMIT $1::bigint)) RETURNING f, k"
+            Self::TakeChanges => "DELETE FROM holdall.changed WHERE ctid = ANY(ARRAY(SELECT ctid FROM holdall.changed LIMIT $1::bigint)) \
+                 AND NOT EXISTS (SELECT FROM holdall.system WHERE k = 'migration/outgoing'::bytea AND position($2::bytea IN v) = 0) \
+                 RETURNING f, k"
                 .to_owned(),
             Self::Copy(family) => format!(
                 "INSERT INTO {} SELECT n.k, n.v FROM unnest($1::bytea[], $2::bytea[]) AS n(k, v) \

@@ -18,14 +18,10 @@ use super::parts::referenced_by;
 use crate::base::BlobId;
 use crate::base::Timestamp;
 use crate::meta::Row;
-use crate::meta::RowKey;
-use crate::meta::keys;
 use crate::meta::keys::CopyKind;
 use crate::meta::keys::DataRow;
-use crate::meta::keys::SystemRow;
 use crate::meta::keys::recovery;
 use crate::meta::records::Cursor;
-use crate::meta::records::Empty;
 use crate::meta::records::HoldCause;
 use crate::meta::transfer::Difference;
 use crate::recovery::RecoveryError;
@@ -109,23 +105,14 @@ impl Backups<'_> {
             Some(begun) => refuse(format!(
                 "the storage has a part of the backup {begun}; name that one with --id, or use new storage"
             )),
-            // Every server writes the master key at its first start.
-            None if self.has_row(SystemRow::MasterKey.row()).await?
-                || self.has_row(keys::bucket("")).await? =>
-            {
-                refuse(
-                    "a server has used this storage; restore into new directories, or into an empty database and part store",
-                )
-            }
+            None if (RowWriter { store: self.store }).has_been_used().await? => refuse(
+                "a server has used this storage; restore into new directories, or into an empty database and part store",
+            ),
             None => Ok(self
                 .store
                 .put_row(recovery::unfinished_restore(), &Cursor { position: id.into() })
                 .await?),
         }
-    }
-
-    async fn has_row(self, prefix: RowKey) -> Result<bool, Error> {
-        Ok(!self.store.metadata.scan::<Empty>(prefix, None, 1).await?.is_empty())
     }
 
     /// Writes those of the blobs that no row references yet.

@@ -3,6 +3,9 @@
 use crate::meta::ParsedKey;
 use crate::meta::Transaction;
 use crate::meta::UsageDelta;
+use crate::meta::keys;
+use crate::meta::keys::SystemRow;
+use crate::meta::records::Empty;
 use crate::meta::records::Usage;
 use crate::meta::transfer::Difference;
 use crate::s3::event::DetailedEvent;
@@ -20,6 +23,17 @@ pub(in crate::recovery) struct RowWriter<'a> {
 }
 
 impl RowWriter<'_> {
+    /// Returns whether the store has data that the rows of another deployment would replace. Every server writes the master key at
+    /// its first start.
+    pub(in crate::recovery) async fn has_been_used(self) -> Result<bool, Error> {
+        for prefix in [SystemRow::MasterKey.row(), keys::bucket("")] {
+            if !self.store.metadata.scan::<Empty>(prefix, None, 1).await?.is_empty() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Commits rows other than events, together with the new blobs that they reference.
     pub(in crate::recovery) async fn write(
         self,

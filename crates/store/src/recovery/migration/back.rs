@@ -1,7 +1,7 @@
 //! Moves a deployment from shared engines to new volumes, while other servers use the engines.
 //!
 //! Rows get new revisions, because they are written by normal transactions. Until the end, a row in the new metadata marks it as
-//! incomplete.
+//! incomplete. The database records the id of the volumes, so that only the newest copy can finish, and only that one counts as finished.
 
 use std::collections::BTreeSet;
 use std::collections::HashMap;
@@ -16,7 +16,6 @@ use futures_util::stream;
 use super::INCOMING;
 use super::MigrationError;
 use super::RETIRED;
-use super::is_incoming;
 use super::pass::families;
 use super::pass::is_copied;
 use super::pass::local;
@@ -32,7 +31,6 @@ use crate::meta::deployment_of;
 use crate::meta::keys;
 use crate::meta::keys::CopyKind;
 use crate::meta::keys::SystemRow;
-use crate::meta::records::Bucket;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::Event;
@@ -45,6 +43,7 @@ use crate::s3::event::DetailedEvent;
 use crate::store::Error;
 use crate::store::RemoteStorage;
 use crate::store::Store;
+use crate::store::binding::refusal_of_servers;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::jobs::sequencers::Sequencers;
 use crate::store::remote::RemotePartFiles;
@@ -87,6 +86,8 @@ pub struct CopiedBack {
 /// Engines that are copied to the volumes of a store.
 struct Source<'a> {
     store: &'a Store,
+    /// Id of the copy, which is the deployment id of its volumes.
+    id: Vec<u8>,
     metadata: SqlMetadataStore,
     parts: RemotePartFiles,
     copied: CopiedBack,
@@ -106,9 +107,15 @@ impl Store {
         let parts = RemotePartFiles::new(parts, Arc::clone(&self.metrics), &self.settings)?;
         let mark = INCOMING.row();
         let marked = self.metadata.get::<Cursor>(&mark).await?.map(|row| row.record.position);
+        let Some(id) = self.engines().deployment_id().await? else {
+            return refused("the volumes have no id");
+        };
         if metadata.is_retired().await? {
             // An earlier attempt may have been interrupted after its last step in the database.
             return match marked {
+                Some(_) if metadata.has_moved_elsewhere(&id).await? => refused(
+                    "the data of this database has moved to other volumes; these ones have an unfinished copy, which can be deleted",
+                ),
                 Some(deployment) if metadata.has_moved_out(&deployment).await? => {
                     self.remove_mark().await?;
                     Ok(CopiedBack::default())
@@ -116,29 +123,18 @@ impl Store {
                 _ => refused(RETIRED),
             };
         }
-        let Some(row) = metadata.get::<Cursor>(&SystemRow::Deployment.row()).await? else {
-            return refused("the database is empty");
-        };
-        let deployment = deployment_of(&row.record.position).to_vec();
-        if is_incoming(&metadata).await? {
-            return refused(
-                "the data of these engines is incomplete, because a migration to them has not finished",
-            );
-        }
-        if parts.deployment().await?.as_ref() != Some(&deployment) {
-            return refused("the database and the part store belong to different deployments");
-        }
+        let deployment = check_source(&metadata, &parts).await?;
         match marked {
             Some(marked) if marked == deployment => {}
-            None if self.metadata.scan::<Bucket>(keys::bucket(""), None, 1).await?.is_empty() => {
+            None if !(RowWriter { store: self }).has_been_used().await? => {
                 // The buckets arrive without their entries.
                 self.buckets().set_has_index(false).await?;
                 self.put_row(mark, &Cursor { position: deployment }).await?;
             }
             _ => return refused("the volumes have data of another deployment; use new directories"),
         }
-        let mut source = Source { store: self, metadata, parts, copied: CopiedBack::default() };
-        source.metadata.record_changes().await?;
+        let mut source = Source { store: self, id, metadata, parts, copied: CopiedBack::default() };
+        source.metadata.begin_outgoing(&source.id).await?;
         // The second comparison finds whatever the first one has missed.
         source.compare().await?;
         source.compare().await?;
@@ -156,7 +152,38 @@ impl Store {
     }
 }
 
+/// Returns the id of the deployment in engines that a server would accept. The copy of any others would lack data, and look complete.
+async fn check_source(
+    metadata: &SqlMetadataStore,
+    parts: &RemotePartFiles,
+) -> Result<Vec<u8>, MigrationError> {
+    let Some(row) = metadata.get::<Cursor>(&SystemRow::Deployment.row()).await? else {
+        return refused("the database is empty");
+    };
+    let deployment = deployment_of(&row.record.position).to_vec();
+    if parts.deployment().await?.as_ref() != Some(&deployment) {
+        return refused("the database and the part store belong to different deployments");
+    }
+    match refusal_of_servers(metadata, (parts, "")).await? {
+        Some(reason) => refused(format!(
+            "servers refuse these engines: {reason}. Name the engines that the servers use, or first make these ones usable; \
+             `holdall engines adopt` accepts a restored database"
+        )),
+        None => Ok(deployment),
+    }
+}
+
 impl Source<'_> {
+    /// Fails if another copy has begun since this one, or if it was cancelled.
+    async fn check_owner(&self) -> Result<(), MigrationError> {
+        if self.metadata.outgoing().await?.as_ref() == Some(&self.id) {
+            return Ok(());
+        }
+        refused(
+            "this migration was cancelled, or another one has begun; if neither was intended, run the command again",
+        )
+    }
+
     /// Compares all rows and copies those that differ.
     async fn compare(&mut self) -> Result<(), Error> {
         for family in families() {
@@ -182,7 +209,7 @@ impl Source<'_> {
     async fn copy_changes(&mut self, count: usize) -> Result<(), Error> {
         let mut left = count;
         loop {
-            let changed = self.metadata.take_changes(CHANGES_AT_ONCE).await?;
+            let changed = self.metadata.take_changes_of(&self.id, CHANGES_AT_ONCE).await?;
             left = left.saturating_sub(changed.len());
             let is_last = changed.len() < CHANGES_AT_ONCE || left == 0;
             // Events get new places at the end.
@@ -196,9 +223,10 @@ impl Source<'_> {
     }
 
     /// Pauses the writes of all servers, copies the rest, and ends the use of the database.
-    async fn end(&mut self) -> Result<(), Error> {
+    async fn end(&mut self) -> Result<(), MigrationError> {
         let mut slowdown = Slowdown::default();
         loop {
+            self.check_owner().await?;
             let begun = timer::now();
             let count = self.metadata.count_changes().await?;
             let metadata = self.metadata.clone();
@@ -221,10 +249,12 @@ impl Source<'_> {
         if waiting > EVENTS_MAX {
             return Err(Error::unavailable(format!(
                 "more than {EVENTS_MAX} events wait for their targets; wait until they are delivered (holdall event-target list)"
-            )));
+            )).into());
         }
         let begun = timer::now();
         let paused = self.metadata.pause_writes().await?;
+        // The owner cannot change during the pause.
+        self.check_owner().await?;
         let rest = async {
             self.copy_changes(usize::MAX).await?;
             self.copy_events().await

@@ -57,6 +57,7 @@ impl Migration {
             self.slowdown.adapt(timer::since(begun));
             return Ok(progress);
         }
+        check_target(store, target).await?;
         let paused = timer::now();
         metadata.pause_commits();
         match timeout(PAUSE_MAX, self.send_rest(store, target, throttle)).await {
@@ -133,6 +134,16 @@ impl Migration {
         (self.phase, self.target) = (Phase::Idle, None);
         Ok(())
     }
+}
+
+/// Refuses a part store that was emptied during the migration. The comparison sees only rows, so it does not miss the parts.
+async fn check_target(store: &Store, target: &BoundTarget) -> Result<(), Error> {
+    if target.parts.deployment().await? == store.engines().deployment_id().await? {
+        return Ok(());
+    }
+    Err(Error::unavailable(
+        "the part store was emptied or replaced during the migration; restart the server, empty the database as well, and begin again",
+    ))
 }
 
 /// Makes the events of the new database follow those of the volumes. The events that wait keep their keys there.

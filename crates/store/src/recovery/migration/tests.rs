@@ -40,7 +40,6 @@ use crate::sys::clock::SystemClock;
 use crate::sys::entropy::seeded;
 use crate::sys::metrics::Metrics;
 use crate::sys::timer;
-use crate::volume::BLOCK_BYTES;
 
 /// Part store in memory.
 #[derive(Default)]
@@ -324,32 +323,6 @@ fn clients_that_write_faster_than_the_copy_are_slowed_down() {
 
 #[test]
 #[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
-#[expect(clippy::disallowed_methods, reason = "damage from outside")]
-fn a_part_without_a_sound_copy_moves_and_is_queued_for_repair() {
-    let engines = Engines::create("migration_damage");
-    engines.database.run(async {
-        let old = Fixture::new(2, 2);
-        old.put(&*old.bucket("bucket").await, "key", &body(1, LARGE)).await;
-        for (number, path) in old.files() {
-            let mut bytes = std::fs::read(&path).unwrap();
-            bytes[number * BLOCK_BYTES] ^= 1;
-            std::fs::write(path, bytes).unwrap();
-        }
-        old.store.migrate(engines.target()).await.unwrap();
-        let mut queued = 0;
-        finish(&mut Migration::default(), &old, async |migration| {
-            if matches!(migration.phase, Phase::Compare) {
-                queued = old.repairs().len();
-            }
-        })
-        .await;
-        assert_eq!(queued, 1);
-        assert!(read_all(&engines.open()).await["key"] == body(1, LARGE));
-    });
-}
-
-#[test]
-#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn an_interrupted_migration_continues() {
     let engines = Engines::create("migration_continues");
     engines.database.run(async {
@@ -594,3 +567,6 @@ fn an_interrupted_copy_continues_with_the_same_engines_only() {
 
 #[path = "counters_tests.rs"]
 mod counters;
+
+#[path = "faults_tests.rs"]
+mod faults;

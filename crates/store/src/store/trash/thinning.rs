@@ -66,7 +66,9 @@ impl KeyHistory {
                 && it.name.id.kind == TrashKind::Renamed
                 && it.version.record.head.modified <= content.head.modified
         };
-        !is_temporary(self.key()) && !is_own_and_new(content, arrival) && !self.entries.iter().any(is_older_version)
+        !is_temporary(self.key())
+            && !is_own_and_new(content, arrival)
+            && !self.entries.iter().any(is_older_version)
     }
 
     /// Returns changes that can be dropped independently of each other.

@@ -139,6 +139,7 @@ system_rows! {
     Decision            "decision/"                Cursor            Deployment   Nothing Local   Local   Local   Stays  No    [];
     MoveLog             "move-log/"                Cursor            Deployment   Nothing Local   Local   Local   Stays  No    [];
     Incoming            "migration/incoming"       Cursor            Deployment   Nothing Local   Local   Local   Stays  No    [];
+    Outgoing            "migration/outgoing"       Cursor            Deployment   Nothing Local   Local   Local   Stays  No    [];
     Moving              "migration/moving"         Cursor            Deployment   Nothing Local   Local   Local   Stays  No    [];
     Moved               "migration/moved"          Cursor            Deployment   Nothing Local   Local   Local   Stays  No    [];
 }

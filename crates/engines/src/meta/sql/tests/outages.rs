@@ -186,8 +186,7 @@ fn changed_keys_that_may_be_lost_with_their_connection_are_an_error() {
         link.batch(end_the_waiting_session).await.unwrap();
         assert!(taken.await.unwrap().is_err(), "another attempt could miss what the first one has deleted");
         assert_eq!(meta.take_changes(10).await.unwrap(), [keys::current(BUCKET, "a")]);
-        // As docs/guides/scale-out.md says for a move that is given up.
-        link.batch("DROP FUNCTION holdall.record_change CASCADE; DROP TABLE holdall.changed").await.unwrap();
+        meta.cancel_outgoing().await.unwrap();
         meta.commit(put("b", 1)).await.unwrap();
     });
 }
@@ -213,4 +212,18 @@ fn connections_are_encrypted_if_the_url_requires_it() {
     }
     // No CA of this machine has signed the certificate of a server for tests.
     assert!(connect("verify-full").is_err());
+}
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn a_database_that_has_become_one_of_several_is_not_retired() {
+    let database = TestDatabase::create("retire_one_of_several");
+    let meta = database.connect();
+    database.run(async {
+        let link = meta.engine.connect().await.unwrap();
+        link.rows(&crate::meta::sql::schema::format_step(true)).await.unwrap();
+        let refusal = meta.pause_writes().await.unwrap().retire_tables().await.unwrap_err().to_string();
+        assert!(refusal.contains("needs a single database"), "{refusal}");
+        assert!(!meta.is_retired().await.unwrap());
+    });
 }
