@@ -25,9 +25,10 @@ use crate::world::require;
 const JUMPS_MAX: usize = 18;
 
 impl World<'_> {
-    /// Returns whether the result of a restore is known. An archived version cannot have a second place.
+    /// Returns whether the result of a restore is known. Neither a team folder nor a bucket with versions restores all archived ones.
     fn can_restore(&self, bucket: &Bucket) -> bool {
-        !bucket.settings.archives && self.can_expire(bucket)
+        (!bucket.settings.archives || matches!(bucket.settings.kind, BucketKind::Plain))
+            && self.can_expire(bucket)
     }
 
     /// Returns whether the clock can still jump for the lifecycle rule of a restored bucket.

@@ -242,7 +242,7 @@ impl Restores<'_> {
             done.is_kept = is_kept;
             actions
                 .iter()
-                .try_for_each(|action| action.check_archived(scope.target.record.id))
+                .try_for_each(|action| action.check_archived((scope.target.record.id, key)))
                 .or_else(refuse)?;
             for action in actions {
                 if applies && !self.store.trash().undo(&scope.target, &name, &action, scope.started).await? {

@@ -115,8 +115,8 @@ pub(super) fn actions(past: &[PastVersion], now: &[Object], versioning: Versioni
     actions
 }
 
-/// Returns the actions that make an earlier version the latest of `all`. An archived one cannot be copied, so the delete markers
-/// that hide it go instead, the latest last.
+/// Returns the actions that make an earlier version the latest of `all`. An archived one can be copied only from the trash, so the delete
+/// markers that hide it go instead, the latest last.
 fn make_latest(wanted: &PastVersion, all: &BTreeMap<u128, Object>) -> Vec<RestoreAction> {
     let position = |version: &&Object| version.record.head.version.position();
     let own = wanted.record.head.version.position();

@@ -397,3 +397,6 @@ async fn the_restore_of_an_entry_says_whether_a_lifecycle_rule_can_delete_it_aga
         assert_eq!(fixture.store.restores().restore_entry(&bucket, &entry.name).await.unwrap(), is_expiring);
     }
 }
+
+#[path = "archived_tests.rs"]
+mod archived;

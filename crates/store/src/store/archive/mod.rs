@@ -16,6 +16,7 @@
 
 pub(crate) mod discard;
 mod inventory;
+mod ownership;
 mod put;
 mod read;
 pub(super) mod remote;

@@ -308,7 +308,7 @@ impl<'a> KeyChange<'a> {
             && key.versioning != Versioning::Never
             && folder_marks::has_marks(key.bucket());
         let flags = if is_withdrawn { TrashFlags::WITHDRAWN } else { TrashFlags::empty() };
-        let entry = self.release(record, kind, flags).await?;
+        let entry = self.release((row, record), kind, flags).await?;
         let Some(origin) = self.cause.origin() else { return Ok(entry) };
         if store.audit().audits_deletes() {
             let version = record.head.version;
@@ -331,7 +331,7 @@ impl<'a> KeyChange<'a> {
     /// Returns the id of the entry.
     async fn release(
         &mut self,
-        version: &records::Object,
+        (row, version): (&RowKey, &records::Object),
         kind: Option<TrashKind>,
         flags: TrashFlags,
     ) -> Result<Option<TrashId>, Error> {
@@ -348,8 +348,9 @@ impl<'a> KeyChange<'a> {
         let has_files =
             objects.release_content(self.rows(), || key.owner(version.head.version), version).await?;
         // The files of a copy in the archive belong to its source.
-        if has_files && !matches!(self.cause, Cause::Copy(_)) {
-            objects.release_archived(self.rows(), version);
+        if has_files && version.body.archived.is_some() && !matches!(self.cause, Cause::Copy(_)) {
+            let (archive, version) = (self.store.archive_queue(), ((key.bucket, key.key.as_str()), version));
+            Box::pin(archive.release(self.rows(), version, |other| other == row)).await?;
         }
         Ok(None)
     }

@@ -7,7 +7,6 @@ use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records;
-use crate::meta::records::ArchiveDeleteTask;
 use crate::meta::records::Layout;
 use crate::meta::records::PartBody;
 use crate::meta::records::PartEntry;
@@ -30,6 +29,14 @@ impl<'a> ObjectIndex<'a> {
         if source.body.archived.is_some() {
             return Err(Error::internal("share blobs", "an archived object cannot be copied by reference"));
         }
+        self.layout_within_key(source).await
+    }
+
+    /// The same for another row of the same key, which may also share archived files.
+    pub(in crate::store) async fn layout_within_key(
+        self,
+        source: &records::Object,
+    ) -> Result<Option<SharedLayout>, Error> {
         let mut inline = Vec::new();
         let (layout, parts) = match &source.body.layout {
             Layout::Empty => (Layout::Empty, Vec::new()),
@@ -157,16 +164,6 @@ impl<'a> ObjectIndex<'a> {
             }
         }
         Ok(has_files)
-    }
-
-    /// Leaves the part files of an object in the archive to the job that deletes them.
-    pub(in crate::store) fn release_archived(self, transaction: &mut Transaction, object: &records::Object) {
-        if let Some(archived) = &object.body.archived {
-            transaction.put(
-                keys::archive_delete_task(archived.id),
-                &ArchiveDeleteTask { at: self.store.clock.now() },
-            );
-        }
     }
 
     pub(in crate::store) fn release_part(

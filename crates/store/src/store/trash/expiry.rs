@@ -114,8 +114,9 @@ impl Trash<'_> {
             if let Some(horizon) = horizon {
                 self.advance_horizon(&mut transaction, trash::horizon(first.name.bucket), horizon).await?;
             }
+            let all = entries;
             while let Some((entry, rest)) = entries.split_first().filter(|_| parts < PARTS_PER_COMMIT) {
-                self.delete_entry(&mut transaction, entry).await?;
+                self.delete_entry_after(&mut transaction, entry, &all[..all.len() - entries.len()]).await?;
                 parts += entry.version.record.body.layout.parts_count().unwrap_or(1);
                 (deleted.entries, deleted.bytes) =
                     (deleted.entries + 1, deleted.bytes + entry.counted_bytes());
@@ -135,24 +136,27 @@ impl Trash<'_> {
         transaction: &mut Transaction,
         entry: &TrashEntry,
     ) -> Result<(), Error> {
-        let (objects, Object { row, record, .. }) = (self.store.objects(), &entry.version);
-        entry.delete_rows(transaction);
-        let has_files = objects.release_content(transaction, || row.clone(), record).await?;
-        if has_files && record.body.archived.is_some() && self.owns_archived(entry).await? {
-            objects.release_archived(transaction, record);
-        }
-        Ok(())
+        self.delete_entry_after(transaction, entry, &[]).await
     }
 
-    /// Returns whether an entry is the only user of its files in the archive. A standby shares them with its primary, which
-    /// may also have sent it the version again, or an entry of its own for it.
-    async fn owns_archived(self, entry: &TrashEntry) -> Result<bool, Error> {
-        let id = |object: &Object| object.record.body.archived.as_ref().map(|archived| archived.id);
-        let live = self.store.objects().all_versions(entry.name.bucket, &entry.name.key).await?;
-        let entries = self.scan(trash::entries_of(entry.name.bucket, &entry.name.key), None, BATCH).await?;
-        let others = entries.iter().filter(|other| other.name != entry.name).map(|other| &other.version);
-        Ok(self.store.role().current().await?.is_primary()
-            && live.iter().chain(others).all(|version| id(version) != id(&entry.version)))
+    /// The same in a transaction that deletes the entries `earlier` too.
+    async fn delete_entry_after(
+        self,
+        transaction: &mut Transaction,
+        entry: &TrashEntry,
+        earlier: &[TrashEntry],
+    ) -> Result<(), Error> {
+        let TrashEntry { name, version: Object { row, record, .. } } = entry;
+        entry.delete_rows(transaction);
+        let has_files = self.store.objects().release_content(transaction, || row.clone(), record).await?;
+        // A standby shares the archive with its primary, which deletes there.
+        if has_files && record.body.archived.is_some() && self.store.role().current().await?.is_primary() {
+            let is_leaving =
+                |other: &RowKey| other == row || earlier.iter().any(|it| it.version.row == *other);
+            let version = ((name.bucket, name.key.as_str()), record);
+            self.store.archive_queue().release(transaction, version, is_leaving).await?;
+        }
+        Ok(())
     }
 
     /// Deletes the expired rows among a page of deleted buckets and replaced settings. A deleted bucket stays as long as it has

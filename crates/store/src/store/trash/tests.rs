@@ -23,12 +23,12 @@ use crate::sys::timer;
 pub(crate) const DAY: Duration = Duration::from_secs(86_400);
 
 /// Changes the trash of a bucket, and returns its new row.
-async fn configure(fixture: &Fixture, bucket: &Bucket, setting: BucketTrash) -> Arc<Bucket> {
+pub(crate) async fn configure(fixture: &Fixture, bucket: &Bucket, setting: BucketTrash) -> Arc<Bucket> {
     fixture.store.trash().configure(bucket, setting).await.unwrap();
     fixture.store.buckets().get_by_name(&bucket.record.name).await.unwrap().unwrap()
 }
 
-fn keeping(keep: Duration) -> BucketTrash {
+pub(crate) fn keeping(keep: Duration) -> BucketTrash {
     BucketTrash { keep: Some(keep), ..BucketTrash::default() }
 }
 

@@ -1,14 +1,12 @@
 //! Undoes one change of a key, with a version from the trash or an older one. Restores and the tasks of the file layer use it.
 
 use super::Trash;
-use super::entries::TrashEntry;
 use super::pages::PAGE;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::base::VersionId;
 use crate::meta::Expect;
 use crate::meta::Transaction;
-use crate::meta::keys;
 use crate::meta::keys::trash;
 use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashKey;
@@ -22,6 +20,7 @@ use crate::store::Bucket;
 use crate::store::ChangeOrigin;
 use crate::store::Error;
 use crate::store::Object;
+use crate::store::Unthrottled;
 use crate::store::UpdateError;
 use crate::store::change::Cause;
 use crate::store::change::KeyChange;
@@ -100,20 +99,21 @@ impl RestoreAction {
         }
     }
 
-    /// Refuses an action that needs a second reference to archived content. That can only move from the trash back to its bucket.
-    pub(crate) fn check_archived(&self, target: BucketId) -> Result<(), String> {
-        match self {
-            Self::PutBack(past)
-                if TrashKey::of_entry(&past.source.row).is_some_and(|name| name.bucket == target) =>
-            {
-                Ok(())
+    /// Refuses an action that would share archived content with another key, or with a version that is not in the trash.
+    pub(crate) fn check_archived(&self, (bucket, key): (BucketId, &str)) -> Result<(), String> {
+        let (Self::PutBack(past) | Self::Copy(past)) = self else { return Ok(()) };
+        let advice = match TrashKey::of_entry(&past.source.row) {
+            _ if past.record.body.archived.is_none() => return Ok(()),
+            Some(entry) if entry.bucket == bucket && entry.key == key => return Ok(()),
+            Some(_) => {
+                "restore it to its own bucket and key, whose name must be free if it was deleted, and copy it with an S3 client"
             }
-            Self::PutBack(past) | Self::Copy(past) if past.record.body.archived.is_some() => Err(format!(
-                "its version {} is archived, and cannot have a second place; copy it with an S3 client",
-                past.record.head.version
-            )),
-            _ => Ok(()),
-        }
+            None => "copy it with an S3 client",
+        };
+        Err(format!(
+            "its version {} is archived, and cannot have a second place; {advice}",
+            past.record.head.version
+        ))
     }
 
     /// Returns whether the action gives others than the owners access that none of these versions gives them.
@@ -224,7 +224,7 @@ impl Trash<'_> {
         action: &RestoreAction,
         started: Option<RestoreStart>,
     ) -> Result<bool, UpdateError<String>> {
-        action.check_archived(bucket.record.id).map_err(UpdateError::Refused)?;
+        action.check_archived((bucket.record.id, key.as_str())).map_err(UpdateError::Refused)?;
         if self.has_lost_archived_files(action).await? {
             return Err(UpdateError::Refused(
                 "the other site has deleted its content from the archive".to_owned(),
@@ -263,7 +263,7 @@ impl Trash<'_> {
 
     /// Returns whether an action needs archived files that are gone. An entry from a comparison with another site does not protect them.
     async fn has_lost_archived_files(self, action: &RestoreAction) -> Result<bool, Error> {
-        let RestoreAction::PutBack(past) = action else { return Ok(false) };
+        let (RestoreAction::PutBack(past) | RestoreAction::Copy(past)) = action else { return Ok(false) };
         let is_compared =
             TrashKey::of_entry(&past.source.row).is_some_and(|entry| entry.id.has(TrashFlags::COMPARED));
         match &past.record.body.archived {
@@ -301,10 +301,7 @@ impl Trash<'_> {
                 if key.versioning == Versioning::Never {
                     pending.object.head.version = VersionId::NULL;
                 }
-                // The trash has lost the entry of an archived version, so its history is as if it had never been deleted.
-                let provenance =
-                    if past.record.body.archived.is_some() { Provenance::Dated } else { Provenance::Earlier };
-                change.insert(latest, &mut pending, provenance).await?;
+                change.insert(latest, &mut pending, Provenance::Earlier).await?;
             }
             RestoreAction::Copy(past) => {
                 let Some(mut pending) = self.content_of(change.rows(), past, replaces).await? else {
@@ -327,8 +324,8 @@ impl Trash<'_> {
         Ok(true)
     }
 
-    /// Returns a new version that shares the content of an earlier one, or `None` if that is gone. An archived version cannot
-    /// share its content, so its entry leaves the trash. Lost content is refused if it `replaces` an object.
+    /// Returns a new version that shares the content of an earlier one, or `None` if that is gone. Lost content is refused if it
+    /// `replaces` an object.
     async fn content_of(
         self,
         transaction: &mut Transaction,
@@ -337,25 +334,39 @@ impl Trash<'_> {
     ) -> Result<Option<PendingObject>, UpdateError<String>> {
         let (objects, source, mut object) = (self.store.objects(), &past.source, past.record.clone());
         object.body.replication = None;
-        if let Some(name) = TrashKey::of_entry(&source.row).filter(|_| object.body.archived.is_some()) {
-            TrashEntry { name, version: source.clone() }.delete_rows(transaction);
-            for blob in objects.referenced_blobs(&object).await? {
-                transaction.delete(keys::blobref(blob, &source.row));
-            }
-            let parts = objects.part_entries(&object.body.layout).await?;
-            return Ok(parts.map(|parts| PendingObject { parts, ..PendingObject::without_content(object) }));
-        }
         transaction.expect(Expect::Revision(source.row.clone(), source.revision));
-        let Some(pending) = objects.sharing_content(&source.record, object).await? else { return Ok(None) };
+        let pending = if object.body.archived.is_some() {
+            // A deletion of the entry that has found no other user of the archived files must have a conflict.
+            transaction.put(source.row.clone(), &source.record);
+            objects.layout_within_key(&source.record).await?.map(|(layout, parts, inline)| {
+                object.body.layout = layout;
+                PendingObject { parts, inline, ..PendingObject::without_content(object) }
+            })
+        } else {
+            objects.sharing_content(&source.record, object).await?
+        };
+        let Some(pending) = pending else { return Ok(None) };
         if !replaces {
             return Ok(Some(pending));
         }
-        match self.store.maintenance().verify_reused(&pending).await {
+        match self.verify_content(&source.record, &pending).await {
             Err(Error::Damaged { .. }) => Err(UpdateError::Refused(
                 "its content is damaged; to restore it anyway, first rename or delete the current object"
                     .to_owned(),
             )),
             verified => Ok(verified.map(|()| Some(pending))?),
         }
+    }
+
+    /// Fails if content is known to be lost on the volumes, or lacks files in the archive.
+    async fn verify_content(self, source: &records::Object, pending: &PendingObject) -> Result<(), Error> {
+        let Some(archived) = source.body.archived.as_ref().filter(|_| !source.body.is_on_volumes()) else {
+            return self.store.maintenance().verify_reused(pending).await;
+        };
+        for blob in self.store.objects().blobs_of(source).await?.unwrap_or_default() {
+            Box::pin(self.store.archive_queue().verify_part((archived.id, blob), false, &Unthrottled))
+                .await?;
+        }
+        Ok(())
     }
 }

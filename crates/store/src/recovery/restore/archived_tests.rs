@@ -1,0 +1,113 @@
+//! Archived versions have the same history as others, and their files stay until the last row of their key is gone.
+
+use std::time::Duration;
+
+use super::*;
+use crate::meta::Transaction;
+use crate::store::NewObject;
+use crate::store::Unthrottled;
+use crate::store::fixture::LARGE;
+use crate::store::fixture::Memory;
+use crate::store::trash::tests::configure;
+use crate::store::trash::tests::keeping;
+
+/// Returns a store whose bucket has a trash, and the archived object `key`.
+async fn with_archived_object() -> (Fixture, Arc<Bucket>, Arc<Memory>) {
+    let remote = Arc::new(Memory::default());
+    let fixture = Fixture::new(1, 1).with_archive(remote.clone());
+    let bucket = configure(&fixture, &*fixture.bucket("bucket").await, keeping(DAY)).await;
+    let new = NewObject { storage_class: "GLACIER".to_owned(), ..NewObject::default() };
+    let staged = fixture.stage(&body(1, LARGE)).await;
+    fixture.store.objects().put_object(&bucket, &name("key"), new, staged, always).await.unwrap();
+    settle(&fixture).await;
+    assert!(fixture.files().is_empty());
+    (fixture, bucket, remote)
+}
+
+/// Runs the moves to the archive, and the deletions on the volumes.
+async fn settle(fixture: &Fixture) {
+    let archive = fixture.store.archive_queue();
+    for task in archive.moves(100).await.unwrap() {
+        archive.settle_move(&task, &Unthrottled).await.unwrap();
+    }
+    fixture.reclaim_all().await;
+}
+
+/// Returns whether archived files wait for their deletion.
+async fn is_released(fixture: &Fixture) -> bool {
+    !fixture.store.archive_queue().discards(None, 1).await.unwrap().is_empty()
+}
+
+async fn empty_trash(fixture: &Fixture, bucket: &Bucket) {
+    let entries = fixture.store.trash().list(bucket.record.id, "", None, 100).await.unwrap();
+    fixture.store.trash().delete_entries(&entries, None).await.unwrap();
+    settle(fixture).await;
+}
+
+#[tokio::test]
+async fn the_restore_of_an_archived_object_can_be_repeated_and_undone() {
+    for versioning in [None, Some(Versioning::Suspended), Some(Versioning::Enabled)] {
+        let (fixture, mut bucket, _) = with_archived_object().await;
+        let archived = moment(&fixture).await;
+        fixture.put(&bucket, "key", b"junk").await;
+        if let Some(versioning) = versioning {
+            bucket = set(&fixture, &bucket, versioning).await;
+        }
+        let overwritten = moment(&fixture).await;
+        for (time, content) in [archived, archived, overwritten, archived]
+            .map(|time| (time, if time == archived { body(1, LARGE) } else { b"junk".to_vec() }))
+        {
+            moment(&fixture).await;
+            restore(&fixture, time).await;
+            settle(&fixture).await;
+            assert!(fixture.get(&bucket, "key").await.unwrap() == content, "{versioning:?}");
+            assert!(!is_released(&fixture).await);
+        }
+    }
+}
+
+#[tokio::test]
+async fn archived_files_are_deleted_with_the_last_row_that_uses_them() {
+    for trash_goes_first in [true, false] {
+        let (fixture, bucket, _) = with_archived_object().await;
+        let archived = moment(&fixture).await;
+        for _ in 0..2 {
+            fixture.delete(&bucket, "key").await;
+            moment(&fixture).await;
+            restore(&fixture, archived).await;
+        }
+        let bucket = configure(&fixture, &bucket, keeping(Duration::ZERO)).await;
+        if trash_goes_first {
+            empty_trash(&fixture, &bucket).await;
+            assert!(!is_released(&fixture).await);
+        }
+        fixture.delete(&bucket, "key").await;
+        settle(&fixture).await;
+        assert_eq!(is_released(&fixture).await, trash_goes_first);
+        empty_trash(&fixture, &bucket).await;
+        assert!(is_released(&fixture).await);
+    }
+}
+
+#[tokio::test]
+async fn an_entry_that_expires_during_its_restore_keeps_the_archived_files() {
+    let (fixture, bucket, _) = with_archived_object().await;
+    let (archived, trash) = (moment(&fixture).await, fixture.store.trash());
+    fixture.delete(&bucket, "key").await;
+    let (entries, mut expiry) =
+        (trash.list(bucket.record.id, "", None, 1).await.unwrap(), Transaction::new());
+    trash.delete_entry(&mut expiry, &entries[0]).await.unwrap();
+    restore(&fixture, archived).await;
+    assert!(!fixture.store.try_commit(expiry).await.unwrap());
+}
+
+#[tokio::test]
+async fn a_version_that_the_archive_has_lost_replaces_no_object() {
+    let (fixture, bucket, remote) = with_archived_object().await;
+    fixture.put(&bucket, "key", b"sound").await;
+    remote.objects.lock().clear();
+    let entries = fixture.store.trash().list(bucket.record.id, "", None, 1).await.unwrap();
+    let refusal = fixture.store.restores().restore_entry(&bucket, &entries[0].name).await.unwrap_err();
+    assert!(refusal.to_string().contains("its content is damaged"), "{refusal}");
+    assert_eq!(fixture.get(&bucket, "key").await.unwrap(), b"sound");
+}

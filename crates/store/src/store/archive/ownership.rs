@@ -1,0 +1,64 @@
+//! Decides when the files of a version in the archive are no longer needed.
+//!
+//! Archived files have no references. Only the versions and the trash entries of one key can share them, so those rows are their users. A
+//! restore from the trash adds a user. It rewrites its entry, so that a concurrent deletion of the entry has a conflict.
+
+use crate::base::BlobId;
+use crate::base::BucketId;
+use crate::meta::Expect;
+use crate::meta::RowKey;
+use crate::meta::Transaction;
+use crate::meta::keys;
+use crate::meta::keys::trash;
+use crate::meta::records;
+use crate::meta::records::ArchiveDeleteTask;
+use crate::store::ArchiveQueue;
+use crate::store::Error;
+use crate::store::Object;
+
+impl ArchiveQueue<'_> {
+    /// Leaves the archived files of a version to the job that deletes them, unless another row of its key uses them. `is_leaving` selects
+    /// the rows that the transaction removes.
+    pub(in crate::store) async fn release(
+        self,
+        transaction: &mut Transaction,
+        (key, version): ((BucketId, &str), &records::Object),
+        is_leaving: impl Fn(&RowKey) -> bool,
+    ) -> Result<(), Error> {
+        let Some(archived) = &version.body.archived else { return Ok(()) };
+        match self.other_user(key, archived.id, is_leaving).await? {
+            // Otherwise two commits could each leave the files to the row that the other one deletes.
+            Some(user) => transaction.expect(Expect::Revision(user.row, user.revision)),
+            None => transaction.put(
+                keys::archive_delete_task(archived.id),
+                &ArchiveDeleteTask { at: self.store.clock.now() },
+            ),
+        }
+        Ok(())
+    }
+
+    async fn other_user(
+        self,
+        (bucket, key): (BucketId, &str),
+        id: BlobId,
+        is_leaving: impl Fn(&RowKey) -> bool,
+    ) -> Result<Option<Object>, Error> {
+        let is_user = |other: &Object| {
+            other.record.body.archived.as_ref().is_some_and(|archived| archived.id == id)
+                && !is_leaving(&other.row)
+        };
+        // A version that moves to the trash between the two reads is found twice. In the other order, it would be missed.
+        let mut user = self.store.objects().all_versions(bucket, key).await?.into_iter().find(is_user);
+        let mut after = None;
+        while user.is_none() {
+            let entries =
+                self.store.trash().scan(trash::entries_of(bucket, key), after, super::BATCH).await?;
+            after = entries.get(super::BATCH - 1).map(|last| last.name.entry());
+            user = entries.into_iter().map(|entry| entry.version).find(is_user);
+            if after.is_none() {
+                break;
+            }
+        }
+        Ok(user)
+    }
+}
