@@ -1,4 +1,4 @@
-//! Finds the blobs in the repair queue that have no sound copy left, and takes them from the standby or from a backup.
+//! Finds the blobs in the repair queue that have no sound copy left, and takes them from the standby, a backup or the archive.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

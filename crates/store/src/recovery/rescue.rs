@@ -1,4 +1,4 @@
-//! Repairs blobs of which this store has no sound copy left, from the standby or from a backup.
+//! Repairs blobs of which this store has no sound copy left, from the standby, a backup or the archive.
 //!
 //! A blob never changes, and has the same id and checksums everywhere. So any copy is the right one, however old it is.
 
@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use futures_util::StreamExt as _;
 use futures_util::TryStreamExt as _;
 use futures_util::stream;
+use tokio::sync::Mutex;
 
 use super::backup::parts::BackedUpPart;
 use super::backup::parts::PARALLEL;
@@ -25,6 +26,7 @@ use crate::recovery::RecoveryError;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
+use crate::store::archive::slices::SliceSource;
 use crate::store::transfer::blob::BlobSlice;
 
 /// Number of blobs that are asked for together. Lost packs can have many more members.
@@ -63,16 +65,22 @@ impl BlobSource for StandbyPart<'_> {
     }
 }
 
+/// A blob in the archive, of which the store has had a retrieved copy.
+struct ArchivedPart<'a>(Mutex<SliceSource<'a>>);
+
+impl BlobSource for ArchivedPart<'_> {
+    async fn slice(&self, number: u32) -> Result<BlobSlice, RecoveryError> {
+        Ok(self.0.lock().await.read(number).await?)
+    }
+}
+
 impl<'a> RescueSources<'a> {
     /// Returns `None` if there is no source, or while a volume is unreachable, because that may have the missing files.
     pub async fn of(store: &'a Store) -> Result<Option<Self>, Error> {
         let (standby, plans) = (SiteLink::to_standby(store).await?, store.backups().plans().await?);
         let has_all_volumes = store.local_volumes.members().slots().iter().all(|slot| slot.answers());
-        Ok((has_all_volumes && (standby.is_some() || !plans.is_empty())).then_some(Self {
-            store,
-            standby,
-            plans,
-        }))
+        let has_source = standby.is_some() || !plans.is_empty() || store.archive_queue().is_configured();
+        Ok((has_all_volumes && has_source).then_some(Self { store, standby, plans }))
     }
 
     /// Rescues blobs, and the members of those that are packs. The sources know nothing of this store's packs.
@@ -112,7 +120,28 @@ impl<'a> RescueSources<'a> {
                 report.borrow_mut().error = Some(error);
             }
         }
+        if self.store.archive_queue().is_configured()
+            && let Err(error) = self.ask_archive(&report, throttle).await
+        {
+            report.borrow_mut().error = Some(error);
+        }
         report.into_inner()
+    }
+
+    async fn ask_archive<P: Throttle>(
+        &self,
+        report: &RefCell<RescueReport>,
+        throttle: &P,
+    ) -> Result<(), RecoveryError> {
+        let lost = report.borrow().lost.clone();
+        for blob in lost {
+            let Some(id) = self.store.archive_queue().origin_of(blob).await? else { continue };
+            match SliceSource::open(self.store, Some(id), blob).await {
+                Err(error @ Error::Damaged { .. }) => report.borrow_mut().error = Some(error.into()),
+                source => self.take(blob, &ArchivedPart(Mutex::new(source?)), report, throttle).await,
+            }
+        }
+        Ok(())
     }
 
     async fn ask_standby<P: Throttle>(

@@ -343,4 +343,6 @@ fn add_omission(plan: &mut BackupPlan, omission: String) {
 }
 
 #[cfg(test)]
+mod faults_tests;
+#[cfg(test)]
 mod tests;

@@ -161,7 +161,7 @@ async fn a_second_deployment_must_take_a_target_over() {
 }
 
 /// Gives a store the keys that a server would give it.
-fn with_keys(fixture: Fixture) -> Fixture {
+pub(super) fn with_keys(fixture: Fixture) -> Fixture {
     let root =
         Credentials { access_key: String::new(), secret: Secret::new(String::new()), region: String::new() };
     let sealing = MasterKey::new([1; 32]);

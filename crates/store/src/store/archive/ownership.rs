@@ -1,4 +1,4 @@
-//! Decides when the files of a version in the archive are no longer needed.
+//! Finds the rows that use files in the archive, and releases the files when there are none.
 //!
 //! Archived files have no references. Only the versions and the trash entries of one key can share them, so those rows are their users. A
 //! restore from the trash adds a user. It rewrites its entry, so that a concurrent deletion of the entry has a conflict.
@@ -6,12 +6,14 @@
 use crate::base::BlobId;
 use crate::base::BucketId;
 use crate::meta::Expect;
+use crate::meta::ParsedKey;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::keys::trash;
 use crate::meta::records;
 use crate::meta::records::ArchiveDeleteTask;
+use crate::meta::records::Empty;
 use crate::store::ArchiveQueue;
 use crate::store::Error;
 use crate::store::Object;
@@ -35,6 +37,29 @@ impl ArchiveQueue<'_> {
             ),
         }
         Ok(())
+    }
+
+    /// Returns the id of archived files that have a blob, if that is a retrieved copy.
+    pub(crate) async fn origin_of(self, blob: BlobId) -> Result<Option<BlobId>, Error> {
+        let objects = self.store.objects();
+        for (reference, _) in
+            self.store.metadata.scan::<Empty>(keys::blobrefs(blob), None, super::BATCH).await?
+        {
+            let Some(ParsedKey::BlobRef(_, owner)) = reference.parse() else { continue };
+            let versions = match (keys::bucket_of_object(&owner), keys::object_key(&owner)) {
+                _ if trash::is_entry(&owner) => Vec::from_iter(objects.read_row(owner).await?),
+                (Some(bucket), Some(key)) => objects.all_versions(bucket, &key).await?,
+                _ => continue,
+            };
+            for Object { record, .. } in &versions {
+                if let Some(archived) = &record.body.archived
+                    && objects.referenced_blobs(record).await?.contains(&blob)
+                {
+                    return Ok(Some(archived.id));
+                }
+            }
+        }
+        Ok(None)
     }
 
     async fn other_user(

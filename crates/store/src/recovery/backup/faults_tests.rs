@@ -1,0 +1,61 @@
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "tests")]
+//! Backups, restores and rescues when the archive or the target has lost something.
+
+use std::sync::Arc;
+
+use super::tests::with_keys;
+use crate::meta::records::Restoration;
+use crate::recovery::rescue::RescueSources;
+use crate::store::Bucket;
+use crate::store::ChangeOrigin;
+use crate::store::NewObject;
+use crate::store::Unthrottled;
+use crate::store::fixture::Fixture;
+use crate::store::fixture::LARGE;
+use crate::store::fixture::Memory;
+use crate::store::fixture::always;
+use crate::store::fixture::body;
+use crate::store::fixture::name;
+
+async fn run_moves(fixture: &Fixture) {
+    for task in fixture.store.archive_queue().moves(100).await.unwrap() {
+        fixture.store.archive_queue().settle_move(&task, &Unthrottled).await.unwrap();
+    }
+    fixture.reclaim_all().await;
+}
+
+/// Returns a store with archived objects, whose keys are the numbers below `count`.
+async fn with_archived(count: u8) -> (Fixture, Arc<Bucket>, Arc<Memory>) {
+    let remote = Arc::new(Memory::default());
+    let fixture = with_keys(Fixture::new(1, 1).with_archive(remote.clone()));
+    let bucket = fixture.bucket("bucket").await;
+    for number in 0..count {
+        let new = NewObject { storage_class: "GLACIER".to_owned(), ..NewObject::default() };
+        let staged = fixture.stage(&body(number.into(), LARGE)).await;
+        fixture
+            .store
+            .objects()
+            .put_object(&bucket, &name(&number.to_string()), new, staged, always)
+            .await
+            .unwrap();
+    }
+    run_moves(&fixture).await;
+    (fixture, bucket, remote)
+}
+
+#[tokio::test]
+async fn a_lost_retrieved_copy_is_rescued_from_the_archive() {
+    let (fixture, bucket, remote) = with_archived(1).await;
+    let mut object = fixture.object(&bucket, "0").await.unwrap();
+    object.record.body.archived.as_mut().unwrap().restoration = Some(Restoration::Asked(1));
+    fixture.store.objects().update_object(&bucket, &name("0"), &object, &ChangeOrigin::Server).await.unwrap();
+    run_moves(&fixture).await;
+    let (_, path) = fixture.files().pop().unwrap();
+    std::fs::write(&path, "damage").unwrap();
+
+    let lost = [path.file_name().unwrap().to_str().unwrap().parse().unwrap()].into();
+    let report = RescueSources::of(&fixture.store).await.unwrap().unwrap().rescue(lost, &Unthrottled).await;
+    assert_eq!((report.rescued, report.lost.len()), (1, 0), "{:?}", report.error);
+    remote.objects.lock().clear();
+    assert!(fixture.get(&bucket, "0").await.unwrap() == body(0, LARGE));
+}
