@@ -17,6 +17,7 @@ use crate::meta::records::PartBody;
 use crate::recovery::RecoveryError;
 use crate::recovery::copier::snapshot::Snapshot;
 use crate::recovery::refuse;
+use crate::store::Store;
 
 /// References that one pass over all versions collects. Twice as many are in memory, about 60 MiB.
 const WINDOW: usize = if cfg!(test) { 5 } else { 200_000 };
@@ -57,6 +58,34 @@ impl SavedRows {
         sort(&mut page.rows);
         page.rows.retain(|row| end.as_ref().is_none_or(|end| row.key.order(end).is_le()));
         Ok(RowPage { rows: page.rows, is_last: end.is_none() })
+    }
+}
+
+/// The blobs of the archived versions of a store, in the order of their ids.
+pub(super) struct ArchivedBlobs<'a> {
+    store: &'a Store,
+    /// The last reference that was read, or `None` after the last of all.
+    after: Option<RowKey>,
+}
+
+impl<'a> ArchivedBlobs<'a> {
+    /// Without `are_needed`, it finds none, and reads nothing.
+    pub(super) fn new(store: &'a Store, are_needed: bool) -> Self {
+        Self { store, after: are_needed.then(|| keys::all(ColumnFamily::BlobRef)) }
+    }
+
+    /// Returns the next blobs, which include all whose ids begin with a byte up to `first`.
+    pub(super) async fn up_to(&mut self, first: u8) -> Result<Vec<BlobId>, RecoveryError> {
+        let is_due = |after: &mut RowKey| {
+            keys::blob_of_reference(after).is_none_or(|blob| blob.as_bytes()[0] <= first)
+        };
+        let mut blobs = Vec::new();
+        while let Some(start) = self.after.take_if(is_due) {
+            let window = references_after(&Snapshot::of(self.store).await?, &start).await?;
+            self.after = window.rows.last().filter(|_| !window.is_last).map(|last| last.key.clone());
+            blobs.extend(window.rows.iter().filter_map(|row| keys::blob_of_reference(&row.key)));
+        }
+        Ok(blobs)
     }
 }
 

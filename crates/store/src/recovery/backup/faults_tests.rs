@@ -3,8 +3,14 @@
 
 use std::sync::Arc;
 
+use tempfile::TempDir;
+
+use super::BackupOptions;
+use super::target::BackupTarget;
+use super::tests::open;
 use super::tests::with_keys;
 use crate::meta::records::Restoration;
+use crate::recovery::Recovery as _;
 use crate::recovery::rescue::RescueSources;
 use crate::store::Bucket;
 use crate::store::ChangeOrigin;
@@ -58,4 +64,24 @@ async fn a_lost_retrieved_copy_is_rescued_from_the_archive() {
     assert_eq!((report.rescued, report.lost.len()), (1, 0), "{:?}", report.error);
     remote.objects.lock().clear();
     assert!(fixture.get(&bucket, "0").await.unwrap() == body(0, LARGE));
+}
+
+/// Makes a backup with archived content, and returns its error.
+async fn back_up(fixture: &Fixture, folder: &TempDir) -> Option<String> {
+    let target =
+        BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() };
+    let options = BackupOptions { includes_archived: Some(true), ..BackupOptions::default() };
+    let backups = fixture.store.backups();
+    backups.run(&backups.request(&target, options).await.unwrap(), &Unthrottled).await.unwrap();
+    backups.plans().await.unwrap()[0].error().cloned()
+}
+
+#[tokio::test]
+async fn the_parts_of_archived_objects_outlast_the_deletion_of_their_only_backup() {
+    let ((fixture, _, remote), folder) = (with_archived(12).await, tempfile::tempdir().unwrap());
+    assert_eq!(back_up(&fixture, &folder).await, None);
+    let repository = open(&folder, None).await.unwrap();
+    repository.delete_backups(&repository.backup_ids().await.unwrap()).await.unwrap();
+    remote.objects.lock().clear();
+    assert_eq!(back_up(&fixture, &folder).await, None);
 }

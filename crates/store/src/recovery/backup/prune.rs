@@ -8,6 +8,7 @@ use futures_util::StreamExt as _;
 use futures_util::TryStreamExt as _;
 use futures_util::stream;
 
+use super::archived::ArchivedBlobs;
 use super::catalog::CHECKPOINT;
 use super::catalog::DIGESTS;
 use super::catalog::MANIFESTS;
@@ -118,7 +119,8 @@ impl Repository {
             self.add_used(&mut used, &self.get(&format!("{MANIFESTS}/{id}")).await?).await?;
         }
         self.files.delete(CHECKPOINT).await?;
-        self.delete_unused_parts(used.references.into_values().collect(), store).await?;
+        let archived = ArchivedBlobs::new(store, plan.includes_archived);
+        self.delete_unused_parts(used.references.into_values().collect(), store, archived).await?;
         for folder in [PAGES, PACKS, DIGESTS] {
             self.delete_unused(folder, async |name| Ok(name.parse().is_ok_and(|id| !used.ids.contains(&id))))
                 .await?;
@@ -143,11 +145,12 @@ impl Repository {
     }
 
     /// Deletes the parts that none of these packs references. Each pack is read once, before the first folder that it can name.
-    /// Parts that the store references stay for the next backup.
+    /// Parts that the store references or has archived stay for the next backup, and can be its last sound copy.
     async fn delete_unused_parts(
         &self,
         mut packs: Vec<(u8, PackUse)>,
         store: &Store,
+        mut archived: ArchivedBlobs<'_>,
     ) -> Result<(), RecoveryError> {
         packs.sort_by_key(|(first, _)| std::cmp::Reverse(*first));
         let mut referenced: HashSet<BlobId> = HashSet::new();
@@ -155,6 +158,7 @@ impl Repository {
             while let Some((_, pack)) = packs.pop_if(|(start, _)| *start <= first) {
                 referenced.extend(referenced_by(&self.pack_rows(&pack).await?));
             }
+            referenced.extend(archived.up_to(first).await?);
             self.delete_unused(&folder(first), async |name| match parse_name(name) {
                 Some((blob, ..)) if !referenced.contains(&blob) => {
                     Ok(!store.maintenance().is_referenced(blob).await?)
