@@ -1,6 +1,8 @@
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "tests")]
 //! Backups, restores and rescues when the archive or the target has lost something.
 
+use std::cell::RefCell;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use tempfile::TempDir;
@@ -9,6 +11,8 @@ use super::BackupOptions;
 use super::target::BackupTarget;
 use super::tests::open;
 use super::tests::with_keys;
+use crate::meta::keys::recovery::unfinished_restore;
+use crate::meta::records::Cursor;
 use crate::meta::records::Restoration;
 use crate::recovery::Recovery as _;
 use crate::recovery::rescue::RescueSources;
@@ -84,4 +88,29 @@ async fn the_parts_of_archived_objects_outlast_the_deletion_of_their_only_backup
     repository.delete_backups(&repository.backup_ids().await.unwrap()).await.unwrap();
     remote.objects.lock().clear();
     assert_eq!(back_up(&fixture, &folder).await, None);
+}
+
+#[tokio::test]
+async fn a_resumed_restore_tries_the_parts_again_that_it_has_skipped() {
+    let (fixture, folder) = (with_keys(Fixture::new(1, 1)), tempfile::tempdir().unwrap());
+    let bucket = fixture.bucket("bucket").await;
+    fixture.put(&bucket, "key", &body(1, LARGE)).await;
+    assert_eq!(back_up(&fixture, &folder).await, None);
+    let first = |path: PathBuf| std::fs::read_dir(path).unwrap().next().unwrap().unwrap().path();
+    let (repository, slice) = (open(&folder, None).await.unwrap(), first(first(folder.path().join("parts"))));
+    let (manifest, sound) = (repository.manifest(None).await.unwrap(), std::fs::read(&slice).unwrap());
+    std::fs::write(&slice, "damage").unwrap();
+
+    let (new, marker) = (Fixture::new(1, 1), Cursor { position: manifest.summary.id.clone().into() });
+    for _ in 0..2 {
+        let skipped = RefCell::default();
+        new.store.backups().restore_all(&repository, &manifest, Some(&skipped)).await.unwrap();
+        assert_eq!(skipped.into_inner().len(), 1);
+        // This is the state after a kill before the last commit.
+        new.store.put_row(unfinished_restore(), &marker).await.unwrap();
+    }
+    new.store.backups().restore_all(&repository, &manifest, None).await.unwrap_err();
+    std::fs::write(&slice, sound).unwrap();
+    new.store.backups().restore_all(&repository, &manifest, None).await.unwrap();
+    assert!(new.get(&bucket, "key").await.unwrap() == body(1, LARGE));
 }

@@ -1,7 +1,7 @@
 //! Restores a whole backup into new volumes or engines. If the process stops after a step, the same call continues:
 //!
 //! 1. A row marks the metadata as incomplete. No server starts on it.
-//! 2. The rows are written, each reference after its part. Parts that have a reference are not read again.
+//! 2. The rows are written, each reference after its part. Parts that have a reference and their files are not read again.
 //! 3. The mark is deleted, and the metadata is synced.
 
 use std::cell::RefCell;
@@ -52,6 +52,11 @@ impl Backups<'_> {
         skipped: Option<&RefCell<Vec<BlobId>>>,
     ) -> Result<Option<usize>, RecoveryError> {
         let restored = repository.recording_damage(self.write_all(repository, manifest, skipped)).await;
+        if let Some(mut skipped) = skipped.map(RefCell::borrow_mut) {
+            // The references of a blob can be in two batches.
+            skipped.sort_unstable();
+            skipped.dedup();
+        }
         if skipped.is_some_and(|skipped| {
             skipped.borrow().iter().any(|blob| !manifest.origin.omitted.contains(blob))
         }) {
@@ -66,7 +71,7 @@ impl Backups<'_> {
         manifest: &BackupManifest,
         skipped: Option<&RefCell<Vec<BlobId>>>,
     ) -> Result<Option<usize>, RecoveryError> {
-        self.mark_unfinished(&manifest.summary.id).await?;
+        let is_resumed = self.mark_unfinished(&manifest.summary.id).await?;
         let segments = repository.segments(&manifest.pages).await?;
         RowWriter { store: self.store }.forget_events().await?;
         let (mut listed, mut omitted) = (None, None);
@@ -77,7 +82,8 @@ impl Backups<'_> {
             }
             rows.retain(|row| archived_blob(row).is_none());
             for rows in rows.chunks(BATCH) {
-                let guards = self.write_parts(repository, &mut listed, &referenced_by(rows), skipped).await?;
+                let blobs = self.unwritten(referenced_by(rows), is_resumed).await?;
+                let guards = self.write_parts(repository, &mut listed, &blobs, skipped).await?;
                 self.write_rows(rows, guards).await?;
                 failpoint!("store::backup::after_rows");
             }
@@ -99,23 +105,39 @@ impl Backups<'_> {
         Ok(mark.map(|mark| String::from_utf8_lossy(&mark.record.position).into_owned()))
     }
 
-    async fn mark_unfinished(self, id: &str) -> Result<(), RecoveryError> {
+    /// Returns whether an earlier attempt has begun this restore.
+    async fn mark_unfinished(self, id: &str) -> Result<bool, RecoveryError> {
         match self.unfinished_restore().await? {
-            Some(begun) if begun == id => Ok(()),
+            Some(begun) if begun == id => Ok(true),
             Some(begun) => refuse(format!(
                 "the storage has a part of the backup {begun}; name that one with --id, or use new storage"
             )),
             None if (RowWriter { store: self.store }).has_been_used().await? => refuse(
                 "a server has used this storage; restore into new directories, or into an empty database and part store",
             ),
-            None => Ok(self
-                .store
-                .put_row(recovery::unfinished_restore(), &Cursor { position: id.into() })
-                .await?),
+            None => {
+                self.store.put_row(recovery::unfinished_restore(), &Cursor { position: id.into() }).await?;
+                Ok(false)
+            }
         }
     }
 
-    /// Writes those of the blobs that no row references yet.
+    /// Returns those of the blobs that the store lacks. An earlier attempt may have skipped a part, and written its references.
+    async fn unwritten(self, blobs: Vec<BlobId>, is_resumed: bool) -> Result<Vec<BlobId>, Error> {
+        let lacks_files = async |blob| match self.store.parts.open(blob).await {
+            Err(Error::Damaged { .. }) => Ok(true),
+            opened => opened.map(|part| part.is_none()),
+        };
+        let unwritten = async |blob: BlobId| {
+            let is_referenced = self.store.maintenance().is_referenced(blob).await?;
+            Ok((!is_referenced || is_resumed && lacks_files(blob).await?).then_some(blob))
+        };
+        let found: Result<Vec<_>, Error> =
+            stream::iter(blobs).map(unwritten).buffered(PARALLEL).try_collect().await;
+        Ok(found?.into_iter().flatten().collect())
+    }
+
+    /// Writes blobs that the store lacks.
     async fn write_parts(
         self,
         repository: &Repository,
@@ -127,9 +149,6 @@ impl Backups<'_> {
         for blobs in by_folder(blobs) {
             let slices = &*repository.part_folder(listed, blobs[0]).await?;
             let write = async |blob: &BlobId| {
-                if self.store.maintenance().is_referenced(*blob).await? {
-                    return Ok(None);
-                }
                 let count = slices.count(*blob)?;
                 let first = repository.slice(*blob, 0, count).await?;
                 let mut writer = BlobWriter::create(self.store, *blob, first.part_tail()?).await?;
