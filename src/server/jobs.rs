@@ -51,6 +51,7 @@ use holdall_jobs::jobs::trash::TrashJob;
 use holdall_jobs::jobs::worker::Job;
 use holdall_jobs::jobs::worker::JobRunner;
 use holdall_service::ops::Service;
+use holdall_store::recovery::archive_scrub::ArchiveScrub;
 use holdall_store::store::Machine;
 use holdall_store::store::Store;
 use holdall_store::store::mail::MailSite;
@@ -72,6 +73,7 @@ pub(super) fn start(
         return run(store, machine, Vec::new);
     }
     let (sweep, scrub_interval) = (live_settings.sweep.clone(), live_settings.scrub_interval.clone());
+    let scrubs_archive = super::storage::runtime()?.block_on(ArchiveScrub::may_find_versions(store));
     let access_logs = access_logs(live_settings, service, store, machine);
     let (clock, entropy) = (Arc::clone(&machine.clock), Arc::clone(&machine.entropy));
     let inventories = InventoryJob::new(Arc::clone(store), clock, entropy).in_region(service.region());
@@ -103,7 +105,7 @@ pub(super) fn start(
         jobs.extend(certificates.into_iter().flat_map(|source| source.jobs(&store_for_jobs)));
         let senders = SenderCheck(Arc::clone(&service));
         jobs.push(on_primary(Box::new(replication.job(Arc::clone(&store_for_jobs), service))));
-        jobs.extend(recovery_jobs(&store_for_jobs, senders, scrub_interval.clone()));
+        jobs.extend(recovery_jobs(&store_for_jobs, senders, scrubs_archive.then(|| scrub_interval.clone())));
         match store_for_jobs.maintenance().read_protection_interval() {
             Some(interval) => jobs.extend([
                 Box::new(RecheckJob::new(Arc::clone(&store_for_jobs))) as Box<dyn Job>,
@@ -141,7 +143,7 @@ fn mail(config: &Config, store: &Arc<Store>) -> Option<MailJob> {
 fn recovery_jobs(
     store: &Arc<Store>,
     senders: SenderCheck,
-    scrub_interval: LiveSetting<Duration>,
+    archive_scrub_interval: Option<LiveSetting<Duration>>,
 ) -> Vec<Box<dyn Job>> {
     let store = || Arc::clone(store);
     let mut jobs: Vec<Box<dyn Job>> = vec![
@@ -154,7 +156,10 @@ fn recovery_jobs(
         Box::new(SiteJob::new(store())),
         Box::new(RecoveryMetricsJob(store())),
     ];
-    jobs.extend(ArchiveScrubJob::new(store(), scrub_interval).map(|job| Box::new(job) as Box<dyn Job>));
+    jobs.extend(
+        archive_scrub_interval
+            .map(|interval| Box::new(ArchiveScrubJob::new(store(), interval)) as Box<dyn Job>),
+    );
     jobs
 }
 

@@ -25,14 +25,8 @@ pub struct ArchiveScrubJob {
 }
 
 impl ArchiveScrubJob {
-    /// Returns `None` if the store has no archive.
-    pub fn new(store: Arc<Store>, interval: LiveSetting<Duration>) -> Option<Self> {
-        ArchiveScrub::is_needed(&store).then(|| Self {
-            store,
-            interval,
-            scrub: ArchiveScrub::default(),
-            is_begun: false,
-        })
+    pub fn new(store: Arc<Store>, interval: LiveSetting<Duration>) -> Self {
+        Self { store, interval, scrub: ArchiveScrub::default(), is_begun: false }
     }
 
     async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
@@ -70,7 +64,10 @@ impl Job for ArchiveScrubJob {
     }
 
     fn resume(&mut self, cursor: &[u8]) {
-        self.scrub = transfer::decode(cursor).unwrap_or_default();
+        // Without the settings of the archive, a pass begins at once, and fails at the first archived version.
+        if ArchiveScrub::is_needed(&self.store) {
+            self.scrub = transfer::decode(cursor).unwrap_or_default();
+        }
     }
 
     fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {

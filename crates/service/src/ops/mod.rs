@@ -300,17 +300,18 @@ impl Service {
         Ok(self.store.confirm_refusal(epoch).await?)
     }
 
-    /// Refuses all but the operator on a retired site. It does not know which access the other site has taken away.
+    /// Refuses all but the operator on a retired site, until it has caught up as a standby. It does not know which access the other site
+    /// has taken away.
     #[doc(hidden)]
     pub fn check_not_retired(&self, identity: &crate::base::Identity) -> Result<(), Error> {
-        match self.store.role().is_retired()
-            && !identity.caller().is_some_and(crate::base::Caller::is_operator)
-        {
-            true => Err(Error::with(
-                ErrorCode::AccessDenied,
-                "This site is retired. Use the site that has taken over.",
-            )),
-            false => Ok(()),
+        let message = match self.store.role() {
+            role if role.is_retired() => "This site is retired. Use the site that has taken over.",
+            role if role.is_outdated() => "This standby has not caught up yet. Use the primary.",
+            _ => return Ok(()),
+        };
+        match identity.caller().is_some_and(crate::base::Caller::is_operator) {
+            true => Ok(()),
+            false => Err(Error::with(ErrorCode::AccessDenied, message)),
         }
     }
 

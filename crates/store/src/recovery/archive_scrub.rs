@@ -86,6 +86,11 @@ impl ArchiveScrub {
         store.archive_queue().is_configured()
     }
 
+    /// Returns whether a store has an archive, or may still have versions in one that it no longer has the settings of.
+    pub async fn may_find_versions(store: &Store) -> bool {
+        Self::is_needed(store) || store.job_state().load(Self::JOB).await.is_ok_and(|job| job.is_some())
+    }
+
     /// Begins a pass if one is requested or due. Returns whether one is running.
     pub fn begin(&mut self, store: &Store, is_requested: bool, interval: Duration) -> bool {
         if self.running.is_some() && !is_requested {

@@ -8,7 +8,9 @@ use crate::base::Timestamp;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys::CopyKind;
+use crate::meta::keys::SystemRow;
 use crate::meta::keys::recovery;
+use crate::meta::records::Empty;
 use crate::meta::records::Event;
 use crate::meta::records::SiteProgress;
 use crate::meta::records::SiteRole;
@@ -30,6 +32,8 @@ pub struct RoleCache(RwLock<Option<(u64, CachedRole)>>);
 pub struct CachedRole {
     /// `None` if the site never had a standby.
     pub state: Option<Arc<SiteState>>,
+    /// `true` if the site has become a standby with data of its own, and no comparison has ended since.
+    is_outdated: bool,
 }
 
 impl CachedRole {
@@ -82,19 +86,24 @@ impl RoleGuard<'_> {
     /// Returns whether the other site has taken over and no longer tells this one of changes, as the role was read last.
     pub fn is_retired(self) -> bool {
         let is_retired = |state: &Arc<SiteState>| state.role == SiteRole::Retired && state.standby.is_none();
-        self.store
-            .site
-            .role
-            .0
-            .read()
-            .as_ref()
-            .is_some_and(|(_, role)| role.state.as_ref().is_some_and(is_retired))
+        self.last_known(|role| role.state.as_ref().is_some_and(is_retired))
+    }
+
+    /// Returns whether this standby still has rows of its own, as the role was read last. They may grant access that was revoked.
+    pub fn is_outdated(self) -> bool {
+        self.last_known(|role| role.is_outdated)
+    }
+
+    fn last_known(self, is: impl FnOnce(&CachedRole) -> bool) -> bool {
+        self.store.site.role.0.read().as_ref().is_some_and(|(_, role)| is(role))
     }
 
     /// Checks that the metadata can be read, and that this site serves reads.
     pub fn check_reads(self) -> Result<(), Error> {
         if self.is_retired() {
             Err(Error::unavailable("this site is retired"))
+        } else if self.is_outdated() {
+            Err(Error::unavailable("this standby has not caught up with its primary yet"))
         } else {
             self.store.health().check_readable()
         }
@@ -108,7 +117,9 @@ impl RoleGuard<'_> {
         }
         let state =
             self.store.metadata.get::<SiteState>(&recovery::site()).await?.map(|row| Arc::new(row.record));
-        let (role, mut cached) = (CachedRole { state }, self.store.site.role.0.write());
+        let is_outdated = state.as_ref().is_some_and(|state| state.role == SiteRole::Standby)
+            && self.store.metadata.get::<Empty>(&SystemRow::SiteOutdated.row()).await?.is_some();
+        let (role, mut cached) = (CachedRole { state, is_outdated }, self.store.site.role.0.write());
         if cached.as_ref().is_none_or(|(cached, _)| *cached <= generation) {
             *cached = Some((generation, role.clone()));
         }

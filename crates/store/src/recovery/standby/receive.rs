@@ -118,7 +118,10 @@ impl Sites<'_> {
         }
         let (incoming, own_until) = (&self.store.site.incoming, self.own_history_until().await?);
         Ok(match message.request {
-            SiteRequest::Heartbeat { restored, .. } => {
+            SiteRequest::Heartbeat { is_complete, restored } => {
+                if is_complete {
+                    self.note_caught_up().await?;
+                }
                 self.store.holds().follow_restore(restored).await.map(|()| SiteReply::Done)?
             }
             SiteRequest::Join { .. } | SiteRequest::Probe | SiteRequest::KeyRing(_) => SiteReply::Done,
@@ -198,6 +201,9 @@ impl Sites<'_> {
         }
         transaction.delete(recovery::site_request());
         transaction.put(fence.row, &message.token);
+        if !is_empty {
+            transaction.put_empty(SystemRow::SiteOutdated.row());
+        }
         self.join_history(&mut transaction, joining, is_empty).await?;
         let now = self.store.clock.now();
         transaction.put(
@@ -210,6 +216,16 @@ impl Sites<'_> {
         // The data of the primary replaces that which caused the holds.
         self.store.holds().lift(|cause| !matches!(cause, HoldCause::ClockJump { .. })).await?;
         Ok(SiteReply::Done)
+    }
+
+    /// Lets a standby that has joined with data of its own serve clients again.
+    async fn note_caught_up(self) -> Result<(), Error> {
+        let row = SystemRow::SiteOutdated.row();
+        if let Some(Stored { revision, .. }) = self.store.metadata.get::<Empty>(&row).await? {
+            self.store.delete_row(row, Some(revision)).await?;
+            self.store.refresh().await?;
+        }
+        self.store.role().current().await.map(drop)
     }
 
     async fn read_slice(self, blob: BlobId, number: u32) -> Result<Option<BlobSlice>, Error> {

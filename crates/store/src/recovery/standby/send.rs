@@ -431,6 +431,8 @@ impl SiteSession {
         }
         let progress = store.sites().site_progress().await?;
         if !progress.is_complete {
+            // The standby learns it first, so that it serves clients when the command returns.
+            self.beat(store, true).await?;
             tracing::info!("the standby has all data");
             store.put_row(recovery::site_progress(), &SiteProgress { is_complete: true, ..progress }).await?;
         }

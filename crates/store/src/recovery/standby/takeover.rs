@@ -92,6 +92,7 @@ impl Sites<'_> {
         };
         let mut transaction = arrival.rebuild(self.store).await?;
         transaction.delete(recovery::site_request());
+        transaction.delete(SystemRow::SiteOutdated.row());
         if takeover != Takeover::Resumed
             && let Err(error) = self.store.restores().end_those_of_earlier_term(&mut transaction).await
         {

@@ -110,9 +110,11 @@ impl Store {
     }
 
     fn archive(&self) -> Result<&ArchiveTier, Error> {
-        self.archive
-            .as_ref()
-            .ok_or_else(|| Error::unavailable("the object is archived, but no archive is configured"))
+        self.archive.as_ref().ok_or_else(|| {
+            Error::unavailable(
+                "an object is archived, but no archive is configured; set `archive.*` as before",
+            )
+        })
     }
 }
 

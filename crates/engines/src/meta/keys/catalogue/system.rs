@@ -109,6 +109,7 @@ system_rows! {
     SiteProgress        "site/progress"            SiteProgress      Deployment   Nothing Copied  Local   Local   Stays  No    [];
     SiteHistory         "site/history"             SiteHistory       Deployment   Nothing Copied  Local   Local   Stays  No    [];
     SiteRequest         "site/request"             Empty             Deployment   Nothing Copied  Local   Local   Stays  No    [];
+    SiteOutdated        "site/outdated"            Empty             Deployment   Buckets Copied  Local   Local   Stays  No    [];
     SiteDeclined        "site/declined"            DeclinedHandover  Deployment   Nothing Local   Local   Local   Stays  No    [];
     SiteGap             "site/gap/"                Cursor            Deployment   Nothing Copied  Local   Copied  Stays  No    [];
     Fence               "fence/"                   FencingToken      Deployment   Nothing Copied  Local   Local   Stays  No    [];
