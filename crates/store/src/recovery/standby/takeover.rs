@@ -108,7 +108,8 @@ impl Sites<'_> {
         Ok(())
     }
 
-    /// Adds work that waited on the primary to the queues of this site: changes for replication, deletions in the archive, and mail.
+    /// Adds work that waited on the primary to the queues of this site: changes and findings of replication, deletions in the archive,
+    /// and mail.
     pub(super) async fn add_unreplicated(self, rows: &[Row]) -> Result<(), Error> {
         let mut events = Vec::new();
         for row in rows {
@@ -116,6 +117,8 @@ impl Sites<'_> {
                 self.store.put_row(row.key.clone(), &row.decode::<ArchiveDeleteTask>()?.record).await?;
             } else if SystemRow::of(&row.key) == Some(SystemRow::Mail) {
                 self.store.put_row(row.key.clone(), &row.decode::<QueuedMail>()?.record).await?;
+            } else if SystemRow::of(&row.key) == Some(SystemRow::ReplicationState) {
+                self.store.job_state().adopt_replication_findings(row).await?;
             } else {
                 events.push(row.decode::<DetailedEvent>()?.record);
             }
@@ -160,6 +163,8 @@ impl SiteSession {
     /// Makes the standby the primary. It has all changes of this site.
     pub(super) async fn hand_over(&self, store: &Store, term: u64) -> Result<(), RecoveryError> {
         for target in store.job_state().replication_targets().await? {
+            let findings = store.job_state().replication_findings(&target.record.id).await?;
+            self.expect_done(store, SiteRequest::Unreplicated(vec![findings])).await?;
             let arn = target.record.arn();
             for queue in [refused_queue(&arn), arn] {
                 self.move_unreplicated(store, &queue).await?;

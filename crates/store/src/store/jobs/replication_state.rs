@@ -9,6 +9,7 @@ use super::replication::target_key;
 use super::replication_outbox::RuleEffect;
 use super::replication_outbox::rule_effect;
 use crate::base::Timestamp;
+use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
@@ -126,6 +127,35 @@ impl JobState<'_> {
                 return Ok(());
             }
         }
+    }
+
+    /// Returns the state of a target as a row for the next primary. An unfinished comparison is due again in it.
+    pub(crate) async fn replication_findings(self, id: &str) -> Result<Row, Error> {
+        let mut state = self.replication_state(id).await?;
+        let scan = self.replication_scan(id).await?.filter(ReplicationScan::is_running);
+        if let Some(scan) = scan.filter(|_| state.pass.cause.is_none()) {
+            state.demand(match (scan.compares, scan.repairs) {
+                (_, true) => DuePass::Repair,
+                (true, false) => DuePass::Compare,
+                (false, false) => DuePass::Copy,
+            });
+        }
+        Ok(Row::of(state_key(id), &state_row(&state)))
+    }
+
+    /// Takes over what the former primary has found at a target, and the passes that it has not ended.
+    pub(crate) async fn adopt_replication_findings(self, row: &Row) -> Result<(), Error> {
+        let targets = self.replication_targets().await?;
+        let Some(target) = targets.iter().find(|target| state_key(&target.record.id) == row.key) else {
+            return Ok(());
+        };
+        let found = state_of(Some(&row.decode()?))?;
+        let adopt = |state: &mut ReplicationState, _: &mut Option<ReplicationScan>| {
+            (state.differences, state.was_restored) = (found.differences, found.was_restored);
+            state.rolled_back = found.rolled_back;
+            found.due.iter().for_each(|pass| state.demand(*pass));
+        };
+        self.change_replication_state(&target.record.id, adopt).await
     }
 
     /// Begins the first pass that is due, unless a pass runs.
