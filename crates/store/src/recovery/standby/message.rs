@@ -66,9 +66,10 @@ pub(super) struct SiteMessage {
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum SiteRequest {
     /// Become the standby of the sender.
-    Join { wrapped_master_key: Vec<u8>, force: bool, own_history_until: Timestamp },
-    /// Note that the sender is alive, and whether the standby has got all data once.
-    Heartbeat { is_complete: bool, restored: Option<JobHold> },
+    Join { wrapped_master_key: Vec<u8>, force: bool, own_history_until: Timestamp, now: Timestamp },
+    /// Note that the sender is alive, and whether the standby has got all data once. `trash_since` is the time since which the
+    /// sender has had a default for the trash.
+    Heartbeat { is_complete: bool, restored: Option<JobHold>, trash_since: Option<Timestamp> },
     /// Make rows of identities and targets equal.
     Rows(Vec<Difference>),
     /// Make buckets equal.

@@ -127,6 +127,7 @@ impl Sites<'_> {
             wrapped_master_key: self.wrapped_key_ring().await?,
             force,
             own_history_until: self.own_history_until().await?,
+            now: self.store.now(),
         };
         match SiteLink::new(self.store, url, &state).await?.send(join, Duration::ZERO).await?.reply {
             SiteReply::Superseded(_) => {

@@ -38,6 +38,7 @@ use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::EndedUpload;
 use crate::meta::records::HoldCause;
+use crate::meta::records::JobHold;
 use crate::meta::records::SiteProgress;
 use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
@@ -85,9 +86,9 @@ impl Sites<'_> {
 
     async fn reply_to(self, message: SiteMessage) -> Result<SiteReply, RecoveryError> {
         let row = self.store.metadata.get::<SiteState>(&recovery::site()).await?;
-        if let SiteRequest::Join { wrapped_master_key, force, own_history_until } = &message.request {
-            let primary = JoiningPrimary { term: message.term, own_history_until: *own_history_until };
-            return self.join(row, &message, primary, wrapped_master_key, *force).await;
+        if let SiteRequest::Join { ref wrapped_master_key, force, own_history_until, now } = message.request {
+            let primary = JoiningPrimary { term: message.term, own_history_until, now };
+            return self.join(row, &message, primary, wrapped_master_key, force).await;
         }
         let row = match row {
             Some(row) if row.record.term > message.term && row.record.master_key == message.master_key => {
@@ -118,11 +119,8 @@ impl Sites<'_> {
         }
         let (incoming, own_until) = (&self.store.site.incoming, self.own_history_until().await?);
         Ok(match message.request {
-            SiteRequest::Heartbeat { is_complete, restored } => {
-                if is_complete {
-                    self.note_caught_up().await?;
-                }
-                self.store.holds().follow_restore(restored).await.map(|()| SiteReply::Done)?
+            SiteRequest::Heartbeat { is_complete, restored, trash_since } => {
+                self.follow_heartbeat(is_complete, restored, trash_since).await.map(|()| SiteReply::Done)?
             }
             SiteRequest::Join { .. } | SiteRequest::Probe | SiteRequest::KeyRing(_) => SiteReply::Done,
             SiteRequest::Rows(rows) => self.copy_rows(rows, own_until).await.map(|()| SiteReply::Done)?,
@@ -216,6 +214,18 @@ impl Sites<'_> {
         // The data of the primary replaces that which caused the holds.
         self.store.holds().lift(|cause| !matches!(cause, HoldCause::ClockJump { .. })).await?;
         Ok(SiteReply::Done)
+    }
+
+    /// Adopts the state that a primary reports with each heartbeat.
+    async fn follow_heartbeat(
+        self,
+        is_complete: bool,
+        restored: Option<JobHold>,
+        trash_since: Option<Timestamp>,
+    ) -> Result<(), Error> {
+        self.store.trash().follow_default(trash_since, self.own_history_until().await?).await?;
+        self.store.holds().follow_restore(restored).await?;
+        if is_complete { self.note_caught_up().await } else { Ok(()) }
     }
 
     /// Lets a standby that has joined with data of its own serve clients again.

@@ -249,8 +249,9 @@ impl SiteSession {
         // Another server may have run the job meanwhile.
         self.link.token = Fence::of_sites(store).await?.token;
         self.is_token_accepted.set(false);
-        let restored = store.holds().of_restore().await?;
-        let heartbeat = || SiteRequest::Heartbeat { is_complete, restored: restored.clone() };
+        let (restored, trash_since) =
+            (store.holds().of_restore().await?, store.trash().default_since().await?);
+        let heartbeat = || SiteRequest::Heartbeat { is_complete, restored: restored.clone(), trash_since };
         if let SiteReply::Restarting = self.send(store, heartbeat()).await? {
             return Ok(false);
         }

@@ -4,10 +4,14 @@
 //! states if one was promoted without a handover, and earlier releases wrote separate logs. Up to the time at which they join again,
 //! each site therefore keeps its own entries, and ignores those of the other and their deletion.
 
+use std::time::Duration;
+
 use crate::base::Timestamp;
 use crate::meta::Transaction;
 use crate::meta::keys::SystemRow;
 use crate::meta::records::SiteHistory;
+use crate::recovery::RecoveryError;
+use crate::recovery::refuse;
 use crate::recovery::standby::Sites;
 use crate::store::Error;
 
@@ -16,7 +20,13 @@ use crate::store::Error;
 pub(super) struct JoiningPrimary {
     pub(super) term: u64,
     pub(super) own_history_until: Timestamp,
+    /// The time of its clock.
+    pub(super) now: Timestamp,
 }
+
+/// Largest difference of the two clocks at which sites with different histories join. One date separates the entries of both. It
+/// allows for the time that a message takes.
+const SKEW_MAX: Duration = Duration::from_secs(10);
 
 impl Sites<'_> {
     pub(super) async fn site_history(self) -> Result<Option<SiteHistory>, Error> {
@@ -51,11 +61,20 @@ impl Sites<'_> {
         transaction: &mut Transaction,
         primary: JoiningPrimary,
         is_empty: bool,
-    ) -> Result<(), Error> {
+    ) -> Result<(), RecoveryError> {
         let own = self.site_history().await?.unwrap_or_default();
         let own_until = match own.handed_over {
-            _ if is_empty => Timestamp::default(),
+            _ if is_empty => {
+                self.store.trash().restart_default(transaction).await?;
+                Timestamp::default()
+            }
             Some(term) if term + 1 == primary.term => own.own_until.max(primary.own_history_until),
+            _ if self.store.now().distance(primary.now) > SKEW_MAX => {
+                return refuse(format!(
+                    "its clock differs from that of this site by {} s, so their trash would be mixed up; set both clocks, and try again",
+                    self.store.now().distance(primary.now).as_secs()
+                ));
+            }
             _ => {
                 self.forget_archive_deletions().await?;
                 self.store.clock.now()

@@ -168,7 +168,32 @@ impl Trash<'_> {
         Ok(self.keep_of(bucket)?.map(|_| since.max(bucket.created)))
     }
 
-    async fn default_since(self) -> Result<Option<Timestamp>, Error> {
+    /// Gives the default of a standby the date of its primary, whose entries it has. If each site has had a history of its own, which ends
+    /// at `own_until`, the later date applies.
+    pub(crate) async fn follow_default(
+        self,
+        primary: Option<Timestamp>,
+        own_until: Timestamp,
+    ) -> Result<(), Error> {
+        let (Some(own), Some(primary)) = (self.default_since().await?, primary) else { return Ok(()) };
+        let since = if own_until == Timestamp::default() { primary } else { own.max(primary) };
+        if since == own {
+            Ok(())
+        } else {
+            self.store.put_row(trash::default_since(), &TrashSince(since)).await
+        }
+    }
+
+    /// Adds to a transaction that the default, if there is one, begins now. A new standby has no entries of the time before it joined.
+    pub(crate) async fn restart_default(self, transaction: &mut Transaction) -> Result<(), Error> {
+        if self.default_since().await?.is_some() {
+            transaction.put(trash::default_since(), &TrashSince(self.store.now()));
+        }
+        Ok(())
+    }
+
+    /// Returns the time since which the server has had a default.
+    pub(crate) async fn default_since(self) -> Result<Option<Timestamp>, Error> {
         Ok(self.store.metadata.get::<TrashSince>(&trash::default_since()).await?.map(|row| row.record.0))
     }
 
