@@ -124,6 +124,12 @@ impl TargetKind {
 }
 
 impl ReplicationTarget {
+    /// Returns whether the target was added for this bucket, and not for an earlier one with its name.
+    #[doc(hidden)]
+    pub fn belongs_to(&self, bucket: &super::Bucket) -> bool {
+        bucket.name == self.bucket && bucket.created <= self.added
+    }
+
     /// Returns the ARN, which replication rules name.
     pub fn arn(&self) -> String {
         format!("{}:{}:{}", crate::s3::replication::TARGET_ARN, self.id, self.remote_bucket)

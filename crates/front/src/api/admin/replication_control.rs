@@ -217,10 +217,14 @@ impl ReplicationControl {
         let (endpoint, remote_bucket) = place(&new.url)?;
         let existing = store.job_state().replication_targets().await?;
         let count = existing.len();
+        let bucket = store.buckets().get_by_name(&new.bucket).await?;
         let is_same = |target: &ReplicationTarget| {
-            (&target.bucket, &target.endpoint, &target.remote_bucket)
-                == (&new.bucket, &endpoint, &remote_bucket)
+            bucket.as_ref().is_some_and(|bucket| target.belongs_to(&bucket.record))
+                && (&target.endpoint, &target.remote_bucket) == (&endpoint, &remote_bucket)
         };
+        // The bucket can be from a clock that was ahead.
+        let now =
+            bucket.as_ref().map(|bucket| bucket.record.created).unwrap_or_default().max(self.clock.now());
         // The same target again: its credentials are replaced, and everything that waits stays.
         let same = existing.into_iter().map(|target| target.record).find(is_same);
         if same.is_none() && count >= REPLICATION_TARGETS_MAX {
@@ -229,7 +233,7 @@ impl ReplicationControl {
         }
         let (id, added) = match same {
             Some(same) => (same.id, same.added),
-            None => (store.new_upload_id().to_string()[..8].to_owned(), self.clock.now()),
+            None => (store.new_upload_id().to_string()[..8].to_owned(), now),
         };
         let mut target = ReplicationTarget {
             id,

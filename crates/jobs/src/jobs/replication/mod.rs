@@ -177,7 +177,7 @@ impl ReplicationJob {
     async fn exists(&self, target: &ReplicationTarget) -> Result<bool, Error> {
         let Ok(name) = BucketName::new(&target.bucket) else { return Ok(false) };
         let bucket = self.store.buckets().get(&name).await?;
-        Ok(bucket.is_some_and(|bucket| bucket.record.created <= target.added))
+        Ok(bucket.is_some_and(|bucket| target.belongs_to(&bucket.record)))
     }
 
     fn start(&mut self, target: &ReplicationTarget) -> Result<(), String> {

@@ -62,8 +62,9 @@ impl Service {
         name: &BucketName,
         mut replication: Replication,
     ) -> Result<(), Error> {
-        let mut targets = self.store.job_state().replication_targets().await?;
-        targets.retain(|target| target.record.bucket == name.as_str());
+        let (bucket, mut targets) =
+            (self.bucket(name).await?, self.store.job_state().replication_targets().await?);
+        targets.retain(|target| target.record.belongs_to(&bucket.record));
         let (mut passes, mut changed) = (Vec::<String>::new(), Vec::<String>::new());
         let before = self.replication(name).await?.unwrap_or_default();
         for rule in &mut replication.rules {
@@ -92,7 +93,7 @@ impl Service {
             row.configure(&replication);
             Ok::<_, Error>(())
         };
-        self.store.buckets().change(&*self.bucket(name).await?, change).await?;
+        self.store.buckets().change(&bucket, change).await?;
         for arn in losing_deletes(&before, &replication.0) {
             tracing::warn!(
                 bucket = name.as_str(),

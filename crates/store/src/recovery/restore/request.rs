@@ -19,6 +19,7 @@ use crate::meta::records::BucketListeners;
 use crate::meta::records::BucketObjectLock;
 use crate::meta::records::BucketOwnership;
 use crate::meta::records::BucketPublicAccess;
+use crate::meta::records::BucketReplication;
 use crate::meta::records::BucketTrash;
 use crate::meta::records::BucketVersioning;
 use crate::meta::records::Configuration as _;
@@ -36,6 +37,9 @@ use crate::s3::versioning::Versioning;
 use crate::store::Bucket;
 use crate::store::Error;
 use crate::sys::timer;
+
+const IDLE_RULES: &str = "replication rules are not restored if their target was removed, or if versioning is suspended; run `holdall \
+                          replication add` again";
 
 /// Settings that a restore does not change in a bucket that exists: they cannot be taken back, or no client has made them.
 const NEVER_REPLACED: [&str; 9] = [
@@ -100,7 +104,7 @@ impl Restores<'_> {
             return refuse(format!("{} is in the future", date::iso(*to)));
         }
         let PastBucket { last, quota, complete_since } = self.bucket_at(name, *to).await?;
-        let (past, mut notes) = (self.store.trash().settings_at(&last, *to).await?, Vec::new());
+        let (mut past, mut notes) = (self.store.trash().settings_at(&last, *to).await?, Vec::new());
         if complete_since.is_none_or(|since| since > *to) {
             let gap = complete_since.map_or_else(
                 || format!("the trash of {name} is off"),
@@ -114,21 +118,31 @@ impl Restores<'_> {
             }
             notes.push(format!("{gap}, so versions that were deleted permanently may be missing"));
         }
-        let (target, creates) = match (into, self.store.buckets().get(into.as_ref().unwrap_or(name)).await?) {
-            (Some(into), Some(_)) => return refuse(format!("the bucket {into} exists; name a new one")),
-            (None, Some(live)) if live.record.id != past.id && live.record.owner != past.owner => {
-                return refuse(format!(
-                    "the name {name} belongs to another account now; restore into a new bucket"
-                ));
+        let (mut target, creates) =
+            match (into, self.store.buckets().get(into.as_ref().unwrap_or(name)).await?) {
+                (Some(into), Some(_)) => return refuse(format!("the bucket {into} exists; name a new one")),
+                (None, Some(live)) if live.record.id != past.id && live.record.owner != past.owner => {
+                    return refuse(format!(
+                        "the name {name} belongs to another account now; restore into a new bucket"
+                    ));
+                }
+                (None, Some(live)) => {
+                    notes.extend(self.check_successor(&live.record, &last)?);
+                    (live.record.clone(), None)
+                }
+                // A bucket that is created again keeps its id, and so its trash. Its versioning can only have advanced.
+                (None, None) => (with_settings(last.clone(), &past), Some(quota)),
+                (Some(into), None) => (self.renamed(last.clone(), into), Some(Quota::default())),
+            };
+        if into.is_none()
+            && (*settings || creates.is_some())
+            && self.drop_idle_rules(&mut past, &target).await?
+        {
+            notes.push(IDLE_RULES.to_owned());
+            if creates.is_some() {
+                target = with_settings(target, &past);
             }
-            (None, Some(live)) => {
-                notes.extend(self.check_successor(&live.record, &last)?);
-                (live.record.clone(), None)
-            }
-            // A bucket that is created again keeps its id, and so its trash. Its versioning can only have advanced.
-            (None, None) => (with_settings(last.clone(), &past), Some(quota)),
-            (Some(into), None) => (self.renamed(last.clone(), into), Some(Quota::default())),
-        };
+        }
         let changed = differing_settings(&target, &past);
         if creates.is_none() && !changed.is_empty() {
             let effect = if *settings {
@@ -147,6 +161,26 @@ impl Restores<'_> {
         let scope =
             RestoreScope { source: past.id, target, prefix: prefix.clone(), to: *to, started: None, rules };
         Ok(CheckedRestore { scope, creates, notes, past })
+    }
+
+    /// Removes the replication rules from earlier settings that would copy nothing in this bucket. Returns whether there were any.
+    async fn drop_idle_rules(
+        self,
+        past: &mut records::Bucket,
+        bucket: &records::Bucket,
+    ) -> Result<bool, Error> {
+        let Some(BucketReplication(mut replication)) = past.configuration()? else { return Ok(false) };
+        let mut targets = self.store.job_state().replication_targets().await?;
+        let is_versioned = bucket.versioning()? == Versioning::Enabled;
+        targets.retain(|target| is_versioned && target.record.belongs_to(bucket));
+        let count = replication.rules.len();
+        replication.rules.retain(|rule| targets.iter().any(|target| target.record.arn() == rule.destination));
+        match replication.rules.len() {
+            left if left == count => return Ok(false),
+            0 => past.forget::<BucketReplication>(),
+            _ => past.configure(&BucketReplication(replication)),
+        }
+        Ok(true)
     }
 
     /// Creates the target or restores its settings, and stores the restore for the job.
