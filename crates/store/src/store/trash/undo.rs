@@ -1,5 +1,7 @@
 //! Undoes one change of a key, with a version from the trash or an older one. Restores and the tasks of the file layer use it.
 
+use std::time::Duration;
+
 use super::Trash;
 use super::pages::PAGE;
 use crate::base::BucketId;
@@ -12,6 +14,7 @@ use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
+use crate::meta::records::ObjectReplication;
 use crate::s3::acl::Grant;
 use crate::s3::name::ObjectKey;
 use crate::s3::operation::Operation;
@@ -153,6 +156,23 @@ impl RestoreAction {
         };
         sender.cause(operation)
     }
+}
+
+/// Returns the state of replication for a version that returns. Its copies may have stayed, with later tags or weaker locks, and take only
+/// a change that is later than theirs.
+fn renewed_dates(version: &records::Object, now: Timestamp) -> Option<Box<ObjectReplication>> {
+    let (old, body) = (version.body.replication.as_ref()?, &version.body);
+    let renewed = |changed: Timestamp, applies: bool| match applies && changed != Timestamp::default() {
+        true => now.max(changed.plus(Duration::from_millis(1))),
+        false => Timestamp::default(),
+    };
+    let new = ObjectReplication {
+        tags_changed: renewed(old.tags_changed, true),
+        retention_changed: renewed(old.retention_changed, body.retention.is_some()),
+        legal_hold_changed: renewed(old.legal_hold_changed, body.legal_hold == Some(true)),
+        ..ObjectReplication::default()
+    };
+    (new != ObjectReplication::default()).then(|| Box::new(new))
 }
 
 impl Trash<'_> {
@@ -301,6 +321,7 @@ impl Trash<'_> {
                 if key.versioning == Versioning::Never {
                     pending.object.head.version = VersionId::NULL;
                 }
+                pending.object.body.replication = renewed_dates(&past.record, self.store.now());
                 change.insert(latest, &mut pending, Provenance::Earlier).await?;
             }
             RestoreAction::Copy(past) => {
