@@ -306,6 +306,22 @@ def archived(_: None) -> None:
         until("the deletion", lambda: not minio.client().list("cold"))
 
 
+@check("a server that has archived objects is not healthy without the settings of its archive")
+def archive_without_settings(_: None) -> None:
+    with scratch() as (folder, ends), Minio(folder) as minio:
+        place, settings = Place(folder / "first", ends), archive_settings(minio)
+        started(place, **settings).put("cold", 200_000, headers=COLD)
+        until("the move", lambda: not part_files(place))
+        place.server.stop()
+        place.server.settings = {name: value for name, value in place.server.settings.items() if name not in settings}
+        place.server.start()
+        until("the finding", lambda: "no archive is configured" in place.shell("holdall status").stdout)
+        place.type("holdall status", code=1)
+        ask(place.client(), "DELETE", "/photos/cold")
+        place.type("holdall job start archive-scrub")
+        until("the end of the finding", lambda: place.json("holdall status")["healthy"])
+
+
 @check("damage in the archive is reported or repaired, and a backup brings back a bucket and a lost archive")
 def lost_archive(_: None) -> None:
     with scratch() as (folder, ends), Minio(folder) as minio:

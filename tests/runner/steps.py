@@ -118,7 +118,7 @@ STEPS = [
          after=("build", "cargo"), packages=DISK_TOOLS, cleanup="conformance/drills/torture.py --clean", limit=3600),
     clients("features", TEST),
     clients("boto3", TEST),
-    clients("bad-days", TEST, suites="bad-days/table bad-days/corners bad-days/hazards", load=0.5, packages=(FAKETIME,)),
+    clients("bad-days", TEST, suites="bad-days/table bad-days/corners bad-days/hazards bad-days/pairs", load=0.5, packages=(FAKETIME,)),
     clients("webdav", TEST, suites="webdav/clients webdav/rules webdav/grants webdav/photos webdav/desktops webdav/sync webdav/public_url"),
     clients("identity", TEST, load=0.5),
     clients("browser", TEST, suites="console/essentials", packages=("chromium:chromium",)),
