@@ -27,6 +27,7 @@ use crate::store::UpdateError;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::trash::key_history::SAVE_TIME;
 use crate::store::trash::key_history::is_temporary;
+use crate::store::trash::key_history::is_temporary_for;
 
 /// Links and shares that one file or folder can have.
 pub const BINDINGS_MAX: usize = 2000;
@@ -280,7 +281,7 @@ impl SharedPaths<'_> {
         let backup = format!("{key}~");
         if is_folder(key)
             || is_temporary(key)
-            || from.is_some_and(|from| from == backup || !is_temporary(from))
+            || from.is_some_and(|from| from == backup || !is_temporary_for(from, key))
         {
             return Ok(false);
         }

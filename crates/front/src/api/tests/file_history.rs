@@ -193,7 +193,7 @@ async fn a_program_that_keeps_its_backup_file_keeps_the_share() {
     let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
     ada.save("notes", 1).await;
     ada.call("PUT", "shares", json!({ "key": "notes", "name": "bob", "access": "read" })).await;
-    for (size, name) in [(2, "notes"), (3, ".goutputstream-A"), (4, "notes")] {
+    for (size, name) in [(2, "notes"), (3, ".goutputstream-A"), (4, "notes"), (6, ".notes.q1w2e3")] {
         ada.rename_over("notes", "notes~").await;
         ada.save(name, size).await;
         if name != "notes" {

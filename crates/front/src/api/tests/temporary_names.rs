@@ -36,8 +36,8 @@ async fn a_document_of_another_person_outlasts_thinning_under_any_temporary_name
         "doc>x.tmp x.tmp>old +old",
         "+c.tmp -c.tmp doc>x.tmp x.tmp>c.tmp -c.tmp +y.tmp y.tmp>c.tmp -c.tmp",
         "doc>old.Ab1 old.Ab1>old +old",
-        "doc>old.Abcd12 old.Abcd12>old +old +old",
-        "+old.Abcd12 doc>old.Abcd12 old.Abcd12>old +old +old",
+        "doc>old.aBcd12 old.aBcd12>old +old +old",
+        "+old.aBcd12 doc>old.aBcd12 old.aBcd12>old +old +old",
         "doc>aside +doc doc>c.bak -c.bak aside>doc doc>c.bak -c.bak +c.bak -c.bak",
     ] {
         let server = Server::new();
@@ -63,8 +63,8 @@ async fn saves_through_unique_names_or_by_several_people_do_not_fill_the_trash()
         "d>d.bak *d -d.bak",
         // rsync, Qt and `sed -i`.
         "+.d.Abcd# .d.Abcd#>d",
-        "+d.Abcd# d.Abcd#>d",
-        "0sedAbcd# +sedAbcd# sedAbcd#>d",
+        "+d.aBcd# d.aBcd#>d",
+        "0sedaBcd# +sedaBcd# sedaBcd#>d",
         "d>d~ 0d +d",
     ] {
         let server = Server::new();
@@ -78,17 +78,24 @@ async fn saves_through_unique_names_or_by_several_people_do_not_fill_the_trash()
 
 #[actix_rt::test]
 async fn an_older_file_that_its_author_renames_over_another_outlasts_thinning() {
-    const SIZE: u64 = 77;
     let Some(clock) = TestClock::take() else { return };
-    let server = Server::new();
-    let ada = server.registered("ada", 1000).await;
-    play(&ada, "+old +old.backup", SIZE).await;
-    clock.advance(Duration::from_secs(600));
-    play(&ada, "old.backup>old", 0).await;
-    play(&ada, &["+old"; 15].join(" "), 200).await;
-    let store = &server.fixture.store;
-    let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap().record.id;
-    let entries = store.trash().selected(home, KeySelection::Exact("old"), None, 100).await.unwrap();
+    for name in ["old.aBcd12", "old.bak", "20260131"] {
+        let server = Server::new();
+        let ada = server.registered("ada", 1000).await;
+        play(&ada, &format!("+old +{name}"), 77).await;
+        clock.advance(Duration::from_secs(600));
+        play(&ada, &format!("{name}>old"), 0).await;
+        assert_eq!(outlasting(&ada, "old", 77).await, 2, "{name}");
+    }
+}
+
+/// Overwrites a file until its versions are thinned out, and returns the number of its entries that have a size.
+async fn outlasting(person: &Person<'_>, key: &str, size: u64) -> usize {
+    play(person, &vec![format!("+{key}"); 15].join(" "), 200).await;
+    let store = &person.server.fixture.store;
+    let home = store.buckets().get_by_name(&person.home).await.unwrap().unwrap().record.id;
+    let entries = store.trash().selected(home, KeySelection::Exact(key), None, 100).await.unwrap();
     let count = |size| entries.iter().filter(|entry| entry.version.record.head.size == size).count();
-    assert!(count(SIZE) == 2 && count(200) < 10, "{entries:?}");
+    assert!(count(200) < 10, "{entries:?}");
+    count(size)
 }

@@ -42,6 +42,7 @@ use crate::store::sharing::GrantHeir;
 use crate::store::trash::Trash;
 use crate::store::trash::entries::BY_SERVER;
 use crate::store::trash::key_history::is_temporary;
+use crate::store::trash::key_history::is_temporary_for;
 use crate::store::trash::saves::may_be_backup;
 
 /// The versions of one key that a commit removes, keeps in another form, and adds.
@@ -214,9 +215,10 @@ impl<'a> KeyChange<'a> {
         match self.cause {
             Cause::Request(_) => {
                 self.attempt.needs_quota |= transition.needs_quota();
-                self.attempt.leaves_temporary_name |= transition.added.iter().any(|added| {
-                    matches!(added.provenance, Provenance::Renamed(from) if is_temporary(from) && !is_temporary(self.key.key.as_str()))
-                });
+                let key = self.key.key.as_str();
+                self.attempt.leaves_temporary_name |= transition
+                    .renamed_from()
+                    .is_some_and(|from| is_temporary_for(from, key) && !is_temporary(key));
                 if transition.needs_room() { self.store.check_room() } else { Ok(()) }
             }
             Cause::Copy(_) if !transition.added.is_empty() && !self.store.parts.has_room_for_rows() => {

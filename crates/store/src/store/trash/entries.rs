@@ -25,6 +25,7 @@ use crate::store::charges::version_bytes;
 use crate::store::folder_marks::has_marks;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::trash::Trash;
+use crate::store::trash::key_history::is_temporary_for;
 
 /// Name of the user metadata in which the entry of an arrival has the earlier key.
 const RENAMED_FROM: &str = "from";
@@ -294,6 +295,11 @@ impl TrashEntry {
     pub(super) fn renamed_from(&self) -> Option<&str> {
         let (name, key) = self.version.record.body.user_metadata.first()?;
         (self.name.id.kind == TrashKind::Added && name == RENAMED_FROM).then_some(key.as_str())
+    }
+
+    /// Returns whether the entry records the arrival of an object from a key that programs use while they save this one.
+    pub(super) fn is_from_temporary(&self) -> bool {
+        self.renamed_from().is_some_and(|from| is_temporary_for(from, &self.name.key))
     }
 
     /// Adds the deletion of the rows of this entry to a transaction. The caller releases its content, or takes it.

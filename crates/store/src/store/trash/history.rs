@@ -212,11 +212,13 @@ fn changes_hands(entries: &[TrashEntry], is_undone: impl Fn(usize) -> bool) -> b
         TrashKind::Deleted => !is_undone(index),
         _ => is_folder(&entry.name.key) && entry.is_removal(),
     };
-    let is_save = |index: usize, from: &str| {
-        is_temporary(from) && index > 0 && entries[index - 1].name.id.kind == TrashKind::Removed
+    let is_save = |index: usize| {
+        entries[index].is_from_temporary()
+            && index > 0
+            && entries[index - 1].name.id.kind == TrashKind::Removed
     };
-    let has_arrived = (0..entries.len())
-        .any(|index| entries[index].renamed_from().is_some_and(|from| !is_save(index, from)));
+    let has_arrived =
+        (0..entries.len()).any(|index| entries[index].renamed_from().is_some() && !is_save(index));
     // So many entries may have pushed out that of a rename.
     entries.len() >= PAGE || has_arrived || entries.iter().enumerate().any(is_other)
 }

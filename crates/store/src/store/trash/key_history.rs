@@ -57,6 +57,23 @@ pub(in crate::store) fn is_temporary(key: &str) -> bool {
         || [".goutputstream-", ".sb-", "___jb_"].iter().any(|part| key.contains(part))
 }
 
+/// Returns whether a program can have written the new content of `key` under the key `other`. Besides the temporary names, those are
+/// the ones that rsync, sed and Qt derive from a random suffix.
+pub(in crate::store) fn is_temporary_for(other: &str, key: &str) -> bool {
+    const SUFFIX_BYTES: usize = 6;
+    let (folder, name) = key.split_at(key.rfind('/').map_or(0, |slash| slash + 1));
+    let suffix = |start: &str| {
+        let suffix = other.strip_prefix(folder)?.strip_prefix(start)?;
+        (suffix.len() == SUFFIX_BYTES && suffix.bytes().all(|byte| byte.is_ascii_alphanumeric()))
+            .then_some(suffix)
+    };
+    // People append words, as in `site.conf.backup`.
+    let is_random = |suffix: &str| suffix[1..].bytes().any(|byte| byte.is_ascii_uppercase());
+    is_temporary(other)
+        || suffix(&format!(".{name}.")).is_some()
+        || [format!("{name}."), "sed".to_owned()].iter().any(|start| suffix(start).is_some_and(is_random))
+}
+
 /// Returns whether two rows have the result of the same write.
 pub(super) fn is_same_write(one: &records::Object, other: &records::Object) -> bool {
     let write = |records::Object { head, .. }: &records::Object| (head.etag, head.size, head.modified);
@@ -101,9 +118,10 @@ impl KeyHistory {
         let origin = match entry.renamed_from() {
             _ if self.is_purge(index) => index - 1,
             _ if entry.name.id.kind != TrashKind::Added => return None,
-            Some(from) => {
+            Some(_) => {
                 let deleted = earlier.last().filter(|last| last.name.id.kind == TrashKind::Deleted)?;
-                let is_save = is_temporary(from) && entry.name.id.at.since(deleted.name.id.at) <= SAVE_TIME;
+                let is_save =
+                    entry.is_from_temporary() && entry.name.id.at.since(deleted.name.id.at) <= SAVE_TIME;
                 is_save.then_some(index - 1)?
             }
             None => {

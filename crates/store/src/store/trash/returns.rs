@@ -5,7 +5,6 @@ use super::entries::TrashEntry;
 use super::key_history::KeyHistory;
 use super::key_history::TrashStage;
 use super::key_history::is_same_write;
-use super::key_history::is_temporary;
 use super::pages::PAGE;
 use crate::base::BucketId;
 use crate::base::Timestamp;
@@ -34,8 +33,7 @@ impl KeyHistory {
         let removal =
             earlier.iter().rfind(|it| it.is_removal() && is_same_write(&it.version.record, content))?;
         let is_save = |entry: &TrashEntry| {
-            matches!(entry.name.id.kind, TrashKind::Removed | TrashKind::Changed)
-                || entry.renamed_from().is_some_and(is_temporary)
+            matches!(entry.name.id.kind, TrashKind::Removed | TrashKind::Changed) || entry.is_from_temporary()
         };
         let is_same =
             self.entries[index + 1..].iter().all(is_save) && !is_newer_than(since, content, earlier);

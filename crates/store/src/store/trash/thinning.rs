@@ -42,19 +42,6 @@ fn is_own_and_new(content: &records::Object, arrival: &TrashEntry) -> bool {
         && AuthorRole::Writer.read(content) == AuthorRole::Actor.read(&arrival.version.record)
 }
 
-/// Returns whether `other` can be the name that `mkstemp` has given the new content of `key` for rsync, Qt or sed. People use such names
-/// too, like `site.conf.backup`, so that alone proves no save.
-fn is_unique_name(other: &str, key: &str) -> bool {
-    const RANDOM_LETTERS: usize = 6;
-    let (folder, name) = key.split_at(key.rfind('/').map_or(0, |slash| slash + 1));
-    let random = |start: &String| other.strip_prefix(folder)?.strip_prefix(start.as_str());
-    let starts = [format!(".{name}."), format!("{name}."), "sed".to_owned()];
-    starts
-        .iter()
-        .filter_map(random)
-        .any(|it| it.len() == RANDOM_LETTERS && it.bytes().all(|byte| byte.is_ascii_alphanumeric()))
-}
-
 impl KeyHistory {
     /// Returns whether a rename has taken the oldest version of a document from this key. `arrival` is its entry at the next key.
     ///
@@ -116,16 +103,13 @@ impl KeyHistory {
     fn superseded(&self, index: usize, now: Timestamp) -> Option<Dispensable> {
         let (earlier, kind) = (&self.entries[index], |entry: &TrashEntry| entry.name.id.kind);
         // A file that was renamed over another stays, unless a program has written it for that purpose.
-        let is_save = |from: &str, arrival: &TrashEntry| {
-            is_temporary(from)
-                || is_temporary(&earlier.name.key)
-                || is_unique_name(from, &earlier.name.key)
-                    && self.content_after(index).is_some_and(|content| is_own_and_new(content, arrival))
+        let is_save = |arrival: &TrashEntry| {
+            let is_new = || self.content_after(index).is_some_and(|content| is_own_and_new(content, arrival));
+            arrival.renamed_from().is_some() && is_temporary(&earlier.name.key)
+                || arrival.is_from_temporary() && is_new()
         };
         let belongs_to_next = |entry: &&TrashEntry| {
-            earlier.is_removal()
-                && (kind(entry) == TrashKind::Changed
-                    || entry.renamed_from().is_some_and(|from| is_save(from, entry)))
+            earlier.is_removal() && (kind(entry) == TrashKind::Changed || is_save(entry))
         };
         let next = index + 1 + self.entries[index + 1..].iter().take_while(belongs_to_next).count();
         let later = self.entries.get(next)?;
