@@ -99,3 +99,11 @@ async fn outlasting(person: &Person<'_>, key: &str, size: u64) -> usize {
     assert!(count(200) < 10, "{entries:?}");
     count(size)
 }
+
+#[actix_rt::test]
+async fn the_first_content_of_a_file_that_was_created_empty_outlasts_thinning() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    play(&ada, "0doc +doc", 77).await;
+    assert_eq!(outlasting(&ada, "doc", 77).await, 1);
+}

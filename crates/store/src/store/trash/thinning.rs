@@ -120,7 +120,9 @@ impl KeyHistory {
                 .get(next + 1)
                 .is_none_or(|after| after.renamed_from().is_none() || !self.is_one_file(next, next + 1));
         let is_metadata = kind(earlier) == TrashKind::Changed && kind(later) == TrashKind::Changed;
-        let is_pair = (earlier.is_removal() && later.is_removal() || is_metadata)
+        // Some clients create each file empty. That version must not take the place of the first content.
+        let is_emptier = earlier.version.record.head.size == 0 && later.version.record.head.size > 0;
+        let is_pair = (earlier.is_removal() && later.is_removal() && !is_emptier || is_metadata)
             && !is_restored
             && self.is_one_file(index, next)
             && [index, next].iter().all(|index| self.stages[*index] == TrashStage::History);
