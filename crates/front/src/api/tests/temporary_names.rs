@@ -66,6 +66,8 @@ async fn saves_through_unique_names_or_by_several_people_do_not_fill_the_trash()
         "+d.aBcd# d.aBcd#>d",
         "0sedaBcd# +sedaBcd# sedaBcd#>d",
         "d>d~ 0d +d",
+        // A session of Emacs.
+        "d>d~ +d +d",
     ] {
         let server = Server::new();
         let ada = server.registered("ada", 1000).await;

@@ -58,6 +58,18 @@ impl KeyHistory {
             && !self.entries.iter().any(is_older_version)
     }
 
+    /// Returns whether the file with these entries has taken its key just after another file was renamed away, and has left for the
+    /// backup file `KEY~`. It is then one more session of an editor, and its first version is not the original.
+    fn is_later_session(&self, entries: &[&TrashEntry], arrival: &TrashEntry) -> bool {
+        let Some(first) = entries.first() else { return false };
+        let before = self.entries.iter().rfind(|it| it.name.id < first.name.id);
+        arrival.name.key.strip_suffix('~') == Some(self.key())
+            && before.is_some_and(|before| {
+                before.name.id.kind == TrashKind::Renamed
+                    && before.name.id.at.distance(first.version.record.head.modified) <= SAVE_TIME
+            })
+    }
+
     /// Returns changes that can be dropped independently of each other.
     pub(super) fn dispensable(&self, now: Timestamp) -> Vec<Dispensable> {
         let at = |index| self.undone_deletion(index).or_else(|| self.superseded(index, now));
@@ -183,7 +195,8 @@ impl Trash<'_> {
             let earlier = history.entries_of(FileAt::Rename(entry.name.id));
             // Some clients create each file empty, before they write its content.
             let is_version = |it: &TrashEntry| it.is_removal() && it.version.record.head.size > 0;
-            let has_past = |it: &&TrashEntry| it.is_restore() || is_version(it) && !is_temporary(from);
+            let has_own_versions = !is_temporary(from) && !history.is_later_session(&earlier, entry);
+            let has_past = |it: &&TrashEntry| it.is_restore() || is_version(it) && has_own_versions;
             renames += 1;
             let is_original = earlier.last().is_some_and(|last| history.has_lost_original(last, entry));
             if renames > RENAMES_MAX || is_original || earlier.iter().any(has_past) {
