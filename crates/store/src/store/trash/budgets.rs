@@ -34,7 +34,7 @@ const ENTRY_BYTES: u64 = 2 << 10;
 const ROWS_ALLOWANCE: u64 = 256 * ENTRY_BYTES;
 
 /// Entries that one round can drop. It bounds the memory of a survey.
-const CANDIDATES_MAX: usize = 2000;
+const CANDIDATES_MAX: usize = if cfg!(test) { 10 } else { 2000 };
 
 /// Rounds of surveying and dropping in one request. The next request continues.
 const ROUNDS_MAX: usize = 8;
@@ -137,9 +137,12 @@ impl Trash<'_> {
             return Ok(has_room);
         }
         let (mut survey, mut size) = (self.survey(bucket.id).await?, size);
-        for _ in 0..ROUNDS_MAX {
-            if !self.shrink(bucket, &mut survey, limit).await? {
-                break;
+        let mut rounds = 1..ROUNDS_MAX;
+        while self.shrink(bucket, &mut survey, limit).await? {
+            // The trash is not full while entries can be dropped.
+            if rounds.next().is_none() {
+                *verdict = None;
+                return Ok(true);
             }
             (size, survey) = (self.size(bucket.id).await?, self.survey(bucket.id).await?);
         }

@@ -10,6 +10,7 @@ use crate::meta::Transaction;
 use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
+use crate::meta::records::BucketFiles;
 use crate::meta::records::BucketTrash;
 use crate::meta::records::TrashExpiry;
 use crate::meta::records::TrashSize;
@@ -142,4 +143,26 @@ async fn a_locked_version_that_a_failback_has_removed_outlasts_later_entries() {
     fixture.delete(&bucket, "key").await;
     assert_eq!(expire(&fixture, &bucket).await, 1);
     assert_eq!(trash.size(bucket.record.id).await.unwrap().entries, BATCH as u64 + 1);
+}
+
+#[tokio::test]
+async fn a_history_that_needs_many_rounds_of_thinning_refuses_no_write() {
+    let (fixture, plain) = with_trash(DAY).await;
+    for number in 0..400_u32 {
+        fixture.put(&plain, &(number % 4).to_string(), &number.to_be_bytes()).await;
+    }
+    let home =
+        fixture.configure(&plain, |row| row.configure(&BucketFiles { is_net_disk: true, team: None })).await;
+    let home = configure(
+        &fixture,
+        &home,
+        BucketTrash { bytes_max: Some(100), owner_may_empty: true, ..keeping(DAY) },
+    )
+    .await;
+    let (trash, mut left) = (fixture.store.trash(), u64::MAX);
+    while left > 100 {
+        assert!(trash.make_room(&home.record).await.unwrap());
+        let before = std::mem::replace(&mut left, trash.size(home.record.id).await.unwrap().bytes);
+        assert!(left < before);
+    }
 }
