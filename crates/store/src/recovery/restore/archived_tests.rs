@@ -111,3 +111,16 @@ async fn a_version_that_the_archive_has_lost_replaces_no_object() {
     assert!(refusal.to_string().contains("its content is damaged"), "{refusal}");
     assert_eq!(fixture.get(&bucket, "key").await.unwrap(), b"sound");
 }
+
+#[tokio::test]
+async fn archived_files_are_not_released_on_a_view_of_the_versions_that_has_changed() {
+    let (fixture, bucket, _) = with_archived_object().await;
+    fixture.delete(&bucket, "key").await;
+    let (trash, mut expiry) = (fixture.store.trash(), Transaction::new());
+    trash
+        .delete_entry(&mut expiry, &trash.list(bucket.record.id, "", None, 1).await.unwrap()[0])
+        .await
+        .unwrap();
+    fixture.put(&bucket, "key", b"a version that the reads have missed").await;
+    assert!(!fixture.store.try_commit(expiry).await.unwrap());
+}

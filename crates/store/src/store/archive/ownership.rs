@@ -28,7 +28,13 @@ impl ArchiveQueue<'_> {
         is_leaving: impl Fn(&RowKey) -> bool,
     ) -> Result<(), Error> {
         let Some(archived) = &version.body.archived else { return Ok(()) };
-        match self.other_user(key, archived.id, is_leaving).await? {
+        let versions = self.store.objects().all_versions(key.0, key.1).await?;
+        // A version that becomes the current one between the reads of these rows is in neither of them.
+        for row in [keys::current(key.0, key.1), keys::delete_marker(key.0, key.1)] {
+            let revision = versions.iter().find(|version| version.row == row).map(|version| version.revision);
+            transaction.expect_unchanged(row, revision);
+        }
+        match self.other_user((key, versions), archived.id, is_leaving).await? {
             // Otherwise two commits could each leave the files to the row that the other one deletes.
             Some(user) => transaction.expect(Expect::Revision(user.row, user.revision)),
             None => transaction.put(
@@ -62,9 +68,11 @@ impl ArchiveQueue<'_> {
         Ok(None)
     }
 
+    /// Returns a user of the files among the versions of a key, or else in its trash. The versions were read first, so one that moves to
+    /// the trash meanwhile is found twice, and not missed.
     async fn other_user(
         self,
-        (bucket, key): (BucketId, &str),
+        ((bucket, key), versions): ((BucketId, &str), Vec<Object>),
         id: BlobId,
         is_leaving: impl Fn(&RowKey) -> bool,
     ) -> Result<Option<Object>, Error> {
@@ -72,8 +80,7 @@ impl ArchiveQueue<'_> {
             other.record.body.archived.as_ref().is_some_and(|archived| archived.id == id)
                 && !is_leaving(&other.row)
         };
-        // A version that moves to the trash between the two reads is found twice. In the other order, it would be missed.
-        let mut user = self.store.objects().all_versions(bucket, key).await?.into_iter().find(is_user);
+        let mut user = versions.into_iter().find(is_user);
         let mut after = None;
         while user.is_none() {
             let entries =
