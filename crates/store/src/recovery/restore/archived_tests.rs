@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::*;
 use crate::meta::Transaction;
+use crate::meta::records::ArchiveDeleteTask;
 use crate::store::NewObject;
 use crate::store::Unthrottled;
 use crate::store::fixture::LARGE;
@@ -123,4 +124,19 @@ async fn archived_files_are_not_released_on_a_view_of_the_versions_that_has_chan
         .unwrap();
     fixture.put(&bucket, "key", b"a version that the reads have missed").await;
     assert!(!fixture.store.try_commit(expiry).await.unwrap());
+}
+
+#[tokio::test]
+async fn a_restore_withdraws_the_deletion_that_another_site_has_queued_unless_it_has_run() {
+    for has_run in [false, true] {
+        let (fixture, bucket, remote) = with_archived_object().await;
+        let id = fixture.object(&bucket, "key").await.unwrap().record.body.archived.unwrap().id;
+        fixture.delete(&bucket, "key").await;
+        let task = ArchiveDeleteTask { at: fixture.store.now() };
+        fixture.store.put_row(crate::meta::keys::archive_delete_task(id), &task).await.unwrap();
+        remote.objects.lock().retain(|_, _| !has_run);
+        let entries = fixture.store.trash().list(bucket.record.id, "", None, 1).await.unwrap();
+        let restored = fixture.store.restores().restore_entry(&bucket, &entries[0].name).await;
+        assert_eq!((restored.is_err(), is_released(&fixture).await), (has_run, has_run));
+    }
 }

@@ -121,11 +121,6 @@ impl<'a> ArchiveQueue<'a> {
         self.store.try_commit(transaction).await
     }
 
-    /// Returns whether the archive has files of a version.
-    pub(in crate::store) async fn has_files(self, id: BlobId) -> Result<bool, Error> {
-        Ok(!self.store.archive()?.remote.list(&prefix(id)).await.map_err(unavailable)?.is_empty())
-    }
-
     async fn delete_all(self, prefix: &str) -> Result<(), Error> {
         let remote = &self.store.archive()?.remote;
         loop {

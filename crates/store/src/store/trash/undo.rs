@@ -9,12 +9,16 @@ use crate::base::Timestamp;
 use crate::base::VersionId;
 use crate::meta::Expect;
 use crate::meta::Transaction;
+use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::keys::trash;
 use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
+use crate::meta::records::Empty;
 use crate::meta::records::ObjectReplication;
+use crate::meta::records::SiteHistory;
 use crate::s3::acl::Grant;
 use crate::s3::name::ObjectKey;
 use crate::s3::operation::Operation;
@@ -25,6 +29,7 @@ use crate::store::Error;
 use crate::store::Object;
 use crate::store::Unthrottled;
 use crate::store::UpdateError;
+use crate::store::blobs::blob_locks::BlobLock;
 use crate::store::change::Cause;
 use crate::store::change::KeyChange;
 use crate::store::change::Provenance;
@@ -245,11 +250,7 @@ impl Trash<'_> {
         started: Option<RestoreStart>,
     ) -> Result<bool, UpdateError<String>> {
         action.check_archived((bucket.record.id, key.as_str())).map_err(UpdateError::Refused)?;
-        if self.has_lost_archived_files(action).await? {
-            return Err(UpdateError::Refused(
-                "the other site has deleted its content from the archive".to_owned(),
-            ));
-        }
+        let _lock = self.secure_archived_files(action).await?;
         let action = &self.without_blocked_grants(&bucket.record, action.clone()).await?;
         let plan = async |change: KeyChange<'_>, _: &mut ()| match change.follows_conflict() {
             true => Ok(false),
@@ -281,15 +282,48 @@ impl Trash<'_> {
         Ok(action)
     }
 
-    /// Returns whether an action needs archived files that are gone. An entry from a comparison with another site does not protect them.
-    async fn has_lost_archived_files(self, action: &RestoreAction) -> Result<bool, Error> {
-        let (RestoreAction::PutBack(past) | RestoreAction::Copy(past)) = action else { return Ok(false) };
-        let is_compared =
-            TrashKey::of_entry(&past.source.row).is_some_and(|entry| entry.id.has(TrashFlags::COMPARED));
-        match &past.record.body.archived {
-            Some(archived) if is_compared => Ok(!self.store.archive_queue().has_files(archived.id).await?),
-            _ => Ok(false),
+    /// Keeps the archived files of an action from being deleted until the lock is dropped, and refuses it if they are gone. An entry
+    /// that only this site has had does not protect them from the deletions of the other one.
+    async fn secure_archived_files(
+        self,
+        action: &RestoreAction,
+    ) -> Result<Option<BlobLock>, UpdateError<String>> {
+        let (RestoreAction::PutBack(past) | RestoreAction::Copy(past)) = action else { return Ok(None) };
+        let (Some(archived), Some(entry)) =
+            (&past.record.body.archived, TrashKey::of_entry(&past.source.row))
+        else {
+            return Ok(None);
+        };
+        let busy = || Error::unavailable("the archived files of a version are being moved or deleted");
+        let lock = self.store.guards.blob_locks.try_lock(archived.id).ok_or_else(busy)?;
+        let history = self.store.metadata.get::<SiteHistory>(&SystemRow::SiteHistory.row()).await?;
+        let is_unprotected = entry.id.has(TrashFlags::COMPARED)
+            || history.is_some_and(|history| entry.id.at <= history.record.own_until)
+            || self.store.metadata.get::<Empty>(&keys::archive_delete_task(archived.id)).await?.is_some();
+        if is_unprotected {
+            let gone = "the other site has deleted its content from the archive";
+            self.verify_archived(&past.source.record, gone).await?;
         }
+        Ok(Some(lock))
+    }
+
+    /// Refuses a version with `reason` if it lacks files in the archive. An unreachable archive fails this version, and no other.
+    async fn verify_archived(
+        self,
+        version: &records::Object,
+        reason: &str,
+    ) -> Result<(), UpdateError<String>> {
+        let Some(archived) = &version.body.archived else { return Ok(()) };
+        for blob in self.store.objects().blobs_of(version).await?.unwrap_or_default() {
+            let verified = self.store.archive_queue().verify_part((archived.id, blob), false, &Unthrottled);
+            Box::pin(verified).await.map_err(|error| match error {
+                Error::Damaged { .. } => UpdateError::Refused(reason.to_owned()),
+                error => UpdateError::Refused(format!(
+                    "its archived content cannot be verified ({error}); try again later"
+                )),
+            })?;
+        }
+        Ok(())
     }
 
     async fn plan_undo(
@@ -356,9 +390,11 @@ impl Trash<'_> {
         let (objects, source, mut object) = (self.store.objects(), &past.source, past.record.clone());
         object.body.replication = None;
         transaction.expect(Expect::Revision(source.row.clone(), source.revision));
-        let pending = if object.body.archived.is_some() {
+        let pending = if let Some(id) = object.body.archived.as_ref().map(|archived| archived.id) {
             // A deletion of the entry that has found no other user of the archived files must have a conflict.
             transaction.put(source.row.clone(), &source.record);
+            // A handover can have brought a deletion from the other site.
+            transaction.delete(keys::archive_delete_task(id));
             objects.layout_within_key(&source.record).await?.map(|(layout, parts, inline)| {
                 object.body.layout = layout;
                 PendingObject { parts, inline, ..PendingObject::without_content(object) }
@@ -370,24 +406,14 @@ impl Trash<'_> {
         if !replaces {
             return Ok(Some(pending));
         }
-        match self.verify_content(&source.record, &pending).await {
-            Err(Error::Damaged { .. }) => Err(UpdateError::Refused(
-                "its content is damaged; to restore it anyway, first rename or delete the current object"
-                    .to_owned(),
-            )),
+        let damaged =
+            "its content is damaged; to restore it anyway, first rename or delete the current object";
+        if !source.record.body.is_on_volumes() {
+            return self.verify_archived(&source.record, damaged).await.map(|()| Some(pending));
+        }
+        match self.store.maintenance().verify_reused(&pending).await {
+            Err(Error::Damaged { .. }) => Err(UpdateError::Refused(damaged.to_owned())),
             verified => Ok(verified.map(|()| Some(pending))?),
         }
-    }
-
-    /// Fails if content is known to be lost on the volumes, or lacks files in the archive.
-    async fn verify_content(self, source: &records::Object, pending: &PendingObject) -> Result<(), Error> {
-        let Some(archived) = source.body.archived.as_ref().filter(|_| !source.body.is_on_volumes()) else {
-            return self.store.maintenance().verify_reused(pending).await;
-        };
-        for blob in self.store.objects().blobs_of(source).await?.unwrap_or_default() {
-            Box::pin(self.store.archive_queue().verify_part((archived.id, blob), false, &Unthrottled))
-                .await?;
-        }
-        Ok(())
     }
 }
