@@ -68,8 +68,13 @@ pub(super) enum SiteRequest {
     /// Become the standby of the sender.
     Join { wrapped_master_key: Vec<u8>, force: bool, own_history_until: Timestamp, now: Timestamp },
     /// Note that the sender is alive, and whether the standby has got all data once. `trash_since` is the time since which the
-    /// sender has had a default for the trash.
-    Heartbeat { is_complete: bool, restored: Option<JobHold>, trash_since: Option<Timestamp> },
+    /// sender has had a default for the trash. With `is_compared`, the standby lacks at most some versions.
+    Heartbeat {
+        is_complete: bool,
+        is_compared: bool,
+        restored: Option<JobHold>,
+        trash_since: Option<Timestamp>,
+    },
     /// Make rows of identities and targets equal.
     Rows(Vec<Difference>),
     /// Make buckets equal.

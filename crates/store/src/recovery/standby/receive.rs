@@ -119,8 +119,8 @@ impl Sites<'_> {
         }
         let (incoming, own_until) = (&self.store.site.incoming, self.own_history_until().await?);
         Ok(match message.request {
-            SiteRequest::Heartbeat { is_complete, restored, trash_since } => {
-                self.follow_heartbeat(is_complete, restored, trash_since).await.map(|()| SiteReply::Done)?
+            SiteRequest::Heartbeat { is_compared, restored, trash_since, .. } => {
+                self.follow_heartbeat(is_compared, restored, trash_since).await.map(|()| SiteReply::Done)?
             }
             SiteRequest::Join { .. } | SiteRequest::Probe | SiteRequest::KeyRing(_) => SiteReply::Done,
             SiteRequest::Rows(rows) => self.copy_rows(rows, own_until).await.map(|()| SiteReply::Done)?,
@@ -219,13 +219,13 @@ impl Sites<'_> {
     /// Adopts the state that a primary reports with each heartbeat.
     async fn follow_heartbeat(
         self,
-        is_complete: bool,
+        is_compared: bool,
         restored: Option<JobHold>,
         trash_since: Option<Timestamp>,
     ) -> Result<(), Error> {
         self.store.trash().follow_default(trash_since, self.own_history_until().await?).await?;
         self.store.holds().follow_restore(restored).await?;
-        if is_complete { self.note_caught_up().await } else { Ok(()) }
+        if is_compared { self.note_caught_up().await } else { Ok(()) }
     }
 
     /// Lets a standby that has joined with data of its own serve clients again.

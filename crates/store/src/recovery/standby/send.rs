@@ -13,6 +13,7 @@ use super::message::SiteReply;
 use super::message::SiteRequest;
 use crate::base::BucketId;
 use crate::base::Timestamp;
+use crate::meta::ColumnFamily;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
@@ -251,7 +252,12 @@ impl SiteSession {
         self.is_token_accepted.set(false);
         let (restored, trash_since) =
             (store.holds().of_restore().await?, store.trash().default_since().await?);
-        let heartbeat = || SiteRequest::Heartbeat { is_complete, restored: restored.clone(), trash_since };
+        // A damaged object must not keep the standby from serving all others.
+        let is_of_version =
+            |row: &RowKey| matches!(row.family(), ColumnFamily::Current | ColumnFamily::Version);
+        let is_compared = is_complete || self.awaits_unsent && self.unsent.iter().all(is_of_version);
+        let heartbeat =
+            || SiteRequest::Heartbeat { is_complete, is_compared, restored: restored.clone(), trash_since };
         if let SiteReply::Restarting = self.send(store, heartbeat()).await? {
             return Ok(false);
         }
