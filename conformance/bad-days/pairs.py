@@ -81,6 +81,36 @@ def revoked_before_failback(_: None) -> None:
         equal(statuses(), [403, 200, 200], "after the comparison")
 
 
+@check("a forced promotion in the middle of a failback says that writes of any age may be missing")
+def promoted_before_catching_up(_: None) -> None:
+    with scratch() as (folder, ends):
+        first, second = Place(folder / "first", ends), Place(folder / "second", ends)
+        started(first).put("file", 100)
+        second.server.start()
+        first.type(f"holdall site add {second.admin_url}")
+        second.type(f"holdall site promote\nholdall job pause site\nholdall site add {first.admin_url} --no-wait")
+        second.server.kill()
+        true("writes of any age" in first.type("holdall site promote --force"), "the warning")
+        equal(http("GET", f"{first.admin_url}/health/ready/read")[0], 200, "the readiness")
+
+
+@check("an object that the primary has lost does not keep a rejoined standby from serving the others")
+def damaged_at_failback(_: None) -> None:
+    with scratch() as (folder, ends):
+        first, second = Place(folder / "first", ends), Place(folder / "second", ends)
+        started(first).put("file", 100)
+        second.server.start()
+        key = first.new_key("reader", "s3:GetObject")
+        first.type(f"holdall site add {second.admin_url}")
+        second.type("holdall site promote")
+        ask(second.client(), "PUT", "/photos/lost", None, bytes(200_000))
+        for path in second.folder.glob("disk*/blobs/*/*"):
+            path.unlink()
+        second.type(f"holdall site add {first.admin_url} --no-wait")
+        until("the other object", lambda: first.client(key).request("GET", "/photos/file")[0] == 200)
+        equal(first.json("holdall site status")["complete"], False, "the completeness of the copy")
+
+
 @check("a failback after a takeover is refused while the clocks differ")
 def clocks_at_failback(_: None) -> None:
     with scratch() as (folder, ends):

@@ -173,6 +173,7 @@ fn save_identities(
 }
 
 fn promote(remote: &mut AdminClient, options: &RemoteArgs, force: bool) -> anyhow::Result<()> {
+    let is_incomplete = remote.get::<SiteDocument>("/admin/v1/site").is_ok_and(|site| !site.complete);
     let (path, mut has_waited) = (format!("/admin/v1/site/promote?{}", force_query(force)), false);
     let promotion = loop {
         let promotion: PromotionDocument = remote.change("POST", &path, NOTHING)?;
@@ -187,7 +188,11 @@ fn promote(remote: &mut AdminClient, options: &RemoteArgs, force: bool) -> anyho
     let mut text = Lines::default();
     text.push("This site is the primary, and accepts writes.");
     if let Some(missed) = promotion.missed_seconds {
-        text.push(format_args!("The old primary has not handed over. Its writes of the last {missed:.0} seconds may be missing here."));
+        let lost = match is_incomplete {
+            true => "This site had not caught up with it, so writes of any age".to_owned(),
+            false => format!("Its writes of the last {missed:.0} seconds"),
+        };
+        text.push(format_args!("The old primary has not handed over. {lost} may be missing here."));
         text.push("It continues to accept writes until it reaches this site, so send all clients here.");
         text.push("If you have revoked access, locked objects or rotated the key there in that time, repeat it here.");
     }
@@ -213,6 +218,7 @@ pub(super) fn describe(site: &SiteDocument) -> String {
     match (site.role, &site.standby) {
         (SiteRole::Primary, None) => "primary, without a standby".to_owned(),
         (SiteRole::Primary, Some(url)) => format!("primary, with the standby {url}; {lag}"),
+        (SiteRole::Standby, _) if !site.complete => format!("standby, refuses writes; {lag}"),
         (SiteRole::Standby, _) => format!("standby, serves only reads; {lag}"),
         (SiteRole::Retired, Some(url)) => format!("handing over to {url}, serves only reads; {lag}"),
         (SiteRole::Retired, None) => {
