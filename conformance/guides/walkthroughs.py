@@ -2,6 +2,7 @@
 
 import gzip
 import json
+import os
 import re
 
 import checks
@@ -17,6 +18,7 @@ from place import check
 from place import started
 from process import ROOT
 from process import until
+from record import moment
 from servers import BASE
 from servers import PASSWORD
 from servers import Slapd
@@ -84,6 +86,15 @@ def backup(guide: Guide) -> None:
     guide.run("aws iam attach-user-policy --user-name backup --policy-arn arn:aws:iam::aws:policy/AmazonS3FullAccess")
     guide.run(guide.text("export RCLONE") + guide.text("rclone sync").splitlines()[1])
     equal(ask(guide.place.client(), "GET", "/photos/cat.jpg")[1], b"cat", "the restored object")
+    guide.run("aws s3api put-bucket-versioning --bucket photos --versioning-configuration Status=Enabled")
+    date = moment()
+    # Listings have whole seconds.
+    until("the next second", lambda: moment()[:19] > date[:19])
+    ask(guide.place.client(), "DELETE", "/photos/cat.jpg")
+    guide.replacements |= {"OLD,": "holdall,", "$DATE": date, "BUCKET/PREFIX": "photos", "/mnt/backup": "earlier",
+                           "holdall:holdall": f"{os.getuid()}:{os.getgid()}"}
+    guide.type("export RCLONE", "rclone copy")
+    equal((guide.folder / "earlier/cat.jpg").read_text(), "cat", "the earlier version")
 
 
 @walkthrough("docs/guides/directories.md")
