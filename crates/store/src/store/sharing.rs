@@ -271,18 +271,20 @@ impl SharedPaths<'_> {
     }
 
     /// Gives a new object the links and shares that its key has just lost to the backup file `KEY~`. Some programs never delete
-    /// that file. `from` is the earlier key of the new object, if it arrives by a rename. Returns whether it has got any.
+    /// that file. If the new object arrives by a rename, `from` has its earlier key and the time at which it was written. Returns
+    /// whether it has got any.
     pub(in crate::store) async fn return_from_backup(
         self,
         transaction: &mut Transaction,
         (bucket, key): (BucketId, &str),
-        from: Option<&str>,
+        from: Option<(&str, Timestamp)>,
     ) -> Result<bool, Error> {
         let backup = format!("{key}~");
-        if is_folder(key)
-            || is_temporary(key)
-            || from.is_some_and(|from| from == backup || !is_temporary_for(from, key))
-        {
+        let is_new_content = |(from, written): (&str, Timestamp)| {
+            let age = self.store.now().distance(written);
+            from != backup && age <= SAVE_TIME && is_temporary_for(from, key, age)
+        };
+        if is_folder(key) || is_temporary(key) || !from.is_none_or(is_new_content) {
             return Ok(false);
         }
         let path = self.get(bucket, &backup).await?;
@@ -293,7 +295,7 @@ impl SharedPaths<'_> {
             return Ok(false);
         }
         // One transaction can change the list of a key only once, and the rename brings that of the temporary file.
-        if let Some(from) = from
+        if let Some((from, _)) = from
             && self.get(bucket, from).await? != SharedPath::default()
         {
             return Ok(false);

@@ -41,11 +41,11 @@ fn suspended_key(entry: &TrashKey) -> String {
 
 /// Returns whether a program can use the key `other` while it saves a file. It is beside the file, or in the folder that macOS
 /// makes there.
-fn is_temporary_of(key: &str, other: &str) -> bool {
+fn is_temporary_of(key: &str, other: &str, age: Duration) -> bool {
     let folder = &key[..key.rfind('/').map_or(0, |slash| slash + 1)];
     other.strip_prefix(folder).is_some_and(|rest| match rest.split_once('/') {
         Some((subfolder, name)) => subfolder.contains(".sb-") && !is_folder(name),
-        None => is_temporary_for(rest, &key[folder.len()..]),
+        None => is_temporary_for(rest, &key[folder.len()..], age),
     })
 }
 
@@ -153,12 +153,11 @@ impl SharedPaths<'_> {
         (bucket, key): (BucketId, &str),
         (from, written): (&str, Timestamp),
     ) -> Result<(), Error> {
-        if !is_temporary_of(key, from) {
+        let age = self.store.now().distance(written);
+        if age > SAVE_TIME || !is_temporary_of(key, from, age) {
             return Ok(());
         }
-        let is_of_save = |entry: &TrashKey| {
-            entry.key == key && written <= entry.id.at && self.store.now().distance(written) <= SAVE_TIME
-        };
+        let is_of_save = |entry: &TrashKey| entry.key == key && written <= entry.id.at;
         let Some(entry) = self.suspensions(bucket, key).await?.into_iter().rfind(is_of_save) else {
             return Ok(());
         };

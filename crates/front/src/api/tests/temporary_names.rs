@@ -65,6 +65,7 @@ async fn saves_through_unique_names_or_by_several_people_do_not_fill_the_trash()
         "+.d.Abcd# .d.Abcd#>d",
         "+d.aBcd# d.aBcd#>d",
         "0sedaBcd# +sedaBcd# sedaBcd#>d",
+        "+.d.Abcd# +.d.Abcd# .d.Abcd#>d",
         "d>d~ 0d +d",
         // A session of Emacs.
         "d>d~ +d +d",
@@ -88,6 +89,22 @@ async fn an_older_file_that_its_author_renames_over_another_outlasts_thinning() 
         clock.advance(Duration::from_secs(600));
         play(&ada, &format!("{name}>old"), 0).await;
         assert_eq!(outlasting(&ada, "old", 77).await, 2, "{name}");
+    }
+}
+
+#[actix_rt::test]
+async fn an_older_file_with_a_name_like_that_of_a_save_leaves_a_deleted_file_in_the_bin() {
+    let Some(clock) = TestClock::take() else { return };
+    for (age, deleted) in [(0, 0), (600, 1)] {
+        let server = Server::new();
+        let ada = server.registered("ada", 1000).await;
+        play(&ada, "+plan +plan.2024Q1", 77).await;
+        clock.advance(Duration::from_secs(age));
+        play(&ada, "-plan plan.2024Q1>plan", 0).await;
+        let store = &server.fixture.store;
+        let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap().record.id;
+        let history = store.trash().histories(home, "plan", None).await.unwrap().0.remove(0);
+        assert_eq!(history.deleted_files().count(), deleted);
     }
 }
 

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use super::Cause;
 use super::KeyChange;
-use crate::base::VersionId;
+use crate::base::Timestamp;
 use crate::base::VolumeClass;
 use crate::meta::ColumnFamily;
 use crate::meta::Expect;
@@ -117,10 +117,11 @@ impl VersionTransition<'_> {
         !self.old_rows().any(is_current) && self.added.iter().any(|added| is_current(&added.row))
     }
 
-    /// Returns the earlier key of an object that arrives by a rename.
-    fn renamed_from(&self) -> Option<&str> {
-        self.added.iter().find_map(|added| {
-            if let Provenance::Renamed(from) = added.provenance { Some(from) } else { None }
+    /// Returns the earlier key of an object that arrives by a rename, and the time at which its content was written.
+    fn renamed_from(&self) -> Option<(&str, Timestamp)> {
+        self.added.iter().find_map(|added| match added.provenance {
+            Provenance::Renamed(from) => Some((from, added.version.object.head.modified)),
+            Provenance::Dated | Provenance::Earlier => None,
         })
     }
 
@@ -215,10 +216,11 @@ impl<'a> KeyChange<'a> {
         match self.cause {
             Cause::Request(_) => {
                 self.attempt.needs_quota |= transition.needs_quota();
-                let key = self.key.key.as_str();
-                self.attempt.leaves_temporary_name |= transition
-                    .renamed_from()
-                    .is_some_and(|from| is_temporary_for(from, key) && !is_temporary(key));
+                let (key, store) = (self.key.key.as_str(), self.store);
+                self.attempt.leaves_temporary_name |=
+                    transition.renamed_from().is_some_and(|(from, written)| {
+                        is_temporary_for(from, key, store.now().distance(written)) && !is_temporary(key)
+                    });
                 if transition.needs_room() { self.store.check_room() } else { Ok(()) }
             }
             Cause::Copy(_) if !transition.added.is_empty() && !self.store.parts.has_room_for_rows() => {
@@ -285,12 +287,8 @@ impl<'a> KeyChange<'a> {
         if sharing.return_from_backup(self.rows(), path, from).await? {
             return Ok(());
         }
-        match (from, transition.added.first()) {
-            (Some(from), Some(new)) => {
-                sharing.resume_after_save(self.rows(), path, (from, new.version.object.head.modified)).await
-            }
-            _ => Ok(()),
-        }
+        let Some(from) = from else { return Ok(()) };
+        sharing.resume_after_save(self.rows(), path, from).await
     }
 
     /// Returns the id of the entry that the trash gets.
@@ -452,13 +450,15 @@ impl<'a> KeyChange<'a> {
     }
 
     /// Adds the entry that shows when, and by whom, a version with an earlier date was added.
-    fn note_past(&mut self, provenance: Provenance<'_>, id: VersionId) -> Result<(), Error> {
+    fn note_past(&mut self, provenance: Provenance<'_>, head: &records::ObjectHead) -> Result<(), Error> {
         let (trash, key) = (self.own_trash(), self.key);
         let actor = if provenance == Provenance::Dated { None } else { self.author() };
         match provenance {
             Provenance::Dated => Ok(()),
-            Provenance::Earlier => trash.note_arrival(self.rows(), key, id, actor.as_ref()),
-            Provenance::Renamed(from) => trash.note_rename(self.rows(), key, from, actor.as_ref()),
+            Provenance::Earlier => trash.note_arrival(self.rows(), key, head.version, actor.as_ref()),
+            Provenance::Renamed(from) => {
+                trash.note_rename(self.rows(), key, (from, head.modified), actor.as_ref())
+            }
         }
     }
 
@@ -467,7 +467,7 @@ impl<'a> KeyChange<'a> {
         let (store, key, AddedVersion { row, version, provenance }) = (self.store, self.key, new);
         let (id, size) = (version.object.head.version, version.object.head.size);
         self.rows().count(key.bucket, UsageDelta::new(1, size as i64));
-        self.note_past(provenance, id)?;
+        self.note_past(provenance, &version.object.head)?;
         // A restored version comes with the record of its entry.
         AuthorRole::Actor.write(&mut version.object, None);
         version.object.body.user_metadata.retain(|(name, _)| name != BY_SERVER);

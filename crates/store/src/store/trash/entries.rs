@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::base::BucketId;
+use crate::base::Timestamp;
 use crate::base::VersionId;
 use crate::meta::Expect;
 use crate::meta::RowKey;
@@ -25,10 +26,14 @@ use crate::store::charges::version_bytes;
 use crate::store::folder_marks::has_marks;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::trash::Trash;
+use crate::store::trash::key_history::is_temporary;
 use crate::store::trash::key_history::is_temporary_for;
 
 /// Name of the user metadata in which the entry of an arrival has the earlier key.
 const RENAMED_FROM: &str = "from";
+
+/// Name of the user metadata that marks the arrival of a save whose earlier key does not show by itself that it is temporary.
+const SAVED: &str = ":saved";
 
 /// Name of the user metadata that marks the entry of a change which no client has asked for.
 pub(in crate::store) const BY_SERVER: &str = ":server";
@@ -122,12 +127,17 @@ impl Trash<'_> {
         self,
         transaction: &mut Transaction,
         to: &VersionedKey<'_>,
-        from: &str,
+        (from, written): (&str, Timestamp),
         actor: Option<&Author>,
     ) -> Result<(), Error> {
         if let Some(keep) = self.keep_of(to.bucket())? {
             let mut entry = self.without_content(VersionId::NULL);
             entry.body.user_metadata.push((RENAMED_FROM.to_owned(), from.to_owned()));
+            if !is_temporary(from)
+                && is_temporary_for(from, to.key.as_str(), self.store.now().distance(written))
+            {
+                entry.body.user_metadata.push((SAVED.to_owned(), String::new()));
+            }
             self.add(transaction, to, (TrashKind::Added, keep), &with_actor(entry, actor));
         }
         Ok(())
@@ -299,7 +309,8 @@ impl TrashEntry {
 
     /// Returns whether the entry records the arrival of an object from a key that programs use while they save this one.
     pub(super) fn is_from_temporary(&self) -> bool {
-        self.renamed_from().is_some_and(|from| is_temporary_for(from, &self.name.key))
+        let is_saved = || self.version.record.body.user_metadata.iter().any(|(name, _)| name == SAVED);
+        self.renamed_from().is_some_and(|from| is_temporary(from) || is_saved())
     }
 
     /// Adds the deletion of the rows of this entry to a transaction. The caller releases its content, or takes it.

@@ -57,9 +57,11 @@ pub(in crate::store) fn is_temporary(key: &str) -> bool {
         || [".goutputstream-", ".sb-", "___jb_"].iter().any(|part| key.contains(part))
 }
 
-/// Returns whether a program can have written the new content of `key` under the key `other`. Besides the temporary names, those are
-/// the ones that rsync, sed and Qt derive from a random suffix.
-pub(in crate::store) fn is_temporary_for(other: &str, key: &str) -> bool {
+/// Returns whether a program can have written the new content of `key` under the key `other`, a time of `age` before its rename.
+///
+/// Besides the temporary names, those are the ones that rsync, sed and Qt derive from a random suffix. People use such names too, as in
+/// `budget.2024Q1`, so they count only for content that was just written.
+pub(in crate::store) fn is_temporary_for(other: &str, key: &str, age: Duration) -> bool {
     const SUFFIX_BYTES: usize = 6;
     let (folder, name) = key.split_at(key.rfind('/').map_or(0, |slash| slash + 1));
     let suffix = |start: &str| {
@@ -69,9 +71,9 @@ pub(in crate::store) fn is_temporary_for(other: &str, key: &str) -> bool {
     };
     // People append words, as in `site.conf.backup`.
     let is_random = |suffix: &str| suffix[1..].bytes().any(|byte| byte.is_ascii_uppercase());
-    is_temporary(other)
-        || suffix(&format!(".{name}.")).is_some()
-        || [format!("{name}."), "sed".to_owned()].iter().any(|start| suffix(start).is_some_and(is_random))
+    let is_derived = suffix(&format!(".{name}.")).is_some()
+        || [format!("{name}."), "sed".to_owned()].iter().any(|start| suffix(start).is_some_and(is_random));
+    is_temporary(other) || is_derived && age <= SAVE_TIME
 }
 
 /// Returns whether two rows have the result of the same write.

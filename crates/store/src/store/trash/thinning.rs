@@ -196,7 +196,13 @@ impl Trash<'_> {
             // Some clients create each file empty, before they write its content.
             let is_version = |it: &TrashEntry| it.is_removal() && it.version.record.head.size > 0;
             let has_own_versions = !is_temporary(from) && !history.is_later_session(&earlier, entry);
-            let has_past = |it: &&TrashEntry| it.is_restore() || is_version(it) && has_own_versions;
+            let is_step_of_save = |it: &TrashEntry| {
+                entry.is_from_temporary()
+                    && entry.name.id.at.distance(it.version.record.head.modified) <= SAVE_TIME
+            };
+            let has_past = |it: &&TrashEntry| {
+                it.is_restore() || is_version(it) && has_own_versions && !is_step_of_save(it)
+            };
             renames += 1;
             let is_original = earlier.last().is_some_and(|last| history.has_lost_original(last, entry));
             if renames > RENAMES_MAX || is_original || earlier.iter().any(has_past) {
