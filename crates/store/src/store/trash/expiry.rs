@@ -139,8 +139,8 @@ impl Trash<'_> {
         self.delete_entry_after(transaction, entry, &[]).await
     }
 
-    /// The same in a transaction that deletes the entries `earlier` too.
-    async fn delete_entry_after(
+    /// The same in a transaction that deletes the entries `earlier` too. Otherwise each would leave shared archived files to the other.
+    pub(super) async fn delete_entry_after(
         self,
         transaction: &mut Transaction,
         entry: &TrashEntry,

@@ -36,6 +36,15 @@ pub(super) struct Dispensable {
     heir: Option<(TrashEntry, TrashId)>,
 }
 
+/// A transaction that drops several changes.
+#[derive(Default)]
+struct ThinningCommit {
+    transaction: Transaction,
+    /// The entries that it deletes or moves.
+    used: HashSet<RowKey>,
+    deleted: Vec<TrashEntry>,
+}
+
 /// Returns whether the author of some content has renamed it right after writing it. `arrival` is the entry of that rename at the new key.
 fn is_own_and_new(content: &records::Object, arrival: &TrashEntry) -> bool {
     arrival.name.id.at.distance(content.head.modified) <= SAVE_TIME
@@ -163,14 +172,14 @@ impl Trash<'_> {
         const BATCH: usize = 100;
         let mut freed = 0;
         for batch in changes.chunks(BATCH) {
-            let (mut transaction, mut planned, mut used) = (Transaction::new(), 0, HashSet::new());
+            let (mut commit, mut planned) = (ThinningCommit::default(), 0);
             for change in batch {
                 if freed + planned < needed {
-                    planned += self.drop_change((&mut transaction, &mut used), bucket, change).await?;
+                    planned += self.drop_change(&mut commit, bucket, change).await?;
                 }
             }
             // After a conflict, another server is thinning too, or entries have expired. Only a new survey tells what is left.
-            if planned > 0 && !self.store.try_commit(transaction).await? {
+            if planned > 0 && !self.store.try_commit(commit.transaction).await? {
                 return Ok(true);
             }
             freed += planned;
@@ -213,11 +222,10 @@ impl Trash<'_> {
         Ok(Some(all))
     }
 
-    /// Adds the removal of a change to a transaction, and returns the bytes that it frees. `used` are the entries that the
-    /// transaction changes already.
+    /// Adds the removal of a change to a transaction, and returns the bytes that it frees.
     async fn drop_change(
         self,
-        (transaction, used): (&mut Transaction, &mut HashSet<RowKey>),
+        ThinningCommit { transaction, used, deleted }: &mut ThinningCommit,
         bucket: &records::Bucket,
         Dispensable { dropped: own, heir, .. }: &Dispensable,
     ) -> Result<u64, Error> {
@@ -229,7 +237,8 @@ impl Trash<'_> {
         }
         used.extend(rows().cloned());
         for entry in &dropped {
-            self.delete_entry(transaction, entry).await?;
+            self.delete_entry_after(transaction, entry, deleted).await?;
+            deleted.push(entry.clone());
         }
         if let Some((entry, id)) = heir.as_ref().filter(|(entry, id)| entry.name.id != *id) {
             self.move_entry(transaction, bucket, entry, *id).await?;
