@@ -53,7 +53,11 @@ impl TrashJob {
         loop {
             let begun = timer::now();
             let Some((bucket, name)) = trash.next_bucket(self.after).await? else { break };
-            let deleted = trash.expire(bucket, &name).await?;
+            // One bucket must not hold up the others.
+            let deleted = trash.expire(bucket, &name).await.unwrap_or_else(|error| {
+                control.report_task_failure(format!("the bucket {name}: {error}"));
+                TrashSize::default()
+            });
             if deleted.entries > 0 {
                 control.advance(deleted.bytes, deleted.entries);
                 return Ok(Step::Busy);

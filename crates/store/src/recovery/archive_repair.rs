@@ -35,8 +35,6 @@ impl<'a, P: Throttle> ArchiveRepair<'a, P> {
         reads_all: bool,
     ) -> Result<Option<String>, Error> {
         let (store, archive, mut problem) = (self.store, self.store.archive_queue(), None);
-        // The lock delays a deletion in the archive, so a repair leaves no files of a deleted version.
-        let Some(_lock) = store.guards.blob_locks.try_lock(id) else { return Ok(None) };
         for blob in store.objects().blobs_of(version).await?.unwrap_or_default() {
             if archive.verify_part((id, blob), reads_all, self.throttle).await.is_ok() {
                 continue;
@@ -45,6 +43,9 @@ impl<'a, P: Throttle> ArchiveRepair<'a, P> {
             let Err(error) = archive.verify_part((id, blob), reads_all, self.throttle).await else {
                 continue;
             };
+            // The lock delays a deletion in the archive, so a repair leaves no files of a deleted version. It also delays a restore, so
+            // intact files are read without it.
+            let _lock = store.guards.blob_locks.lock(id).await?;
             let now = store.metadata.get::<records::Object>(row).await?;
             if now.and_then(|now| now.record.body.archived).is_none_or(|archived| archived.id != id) {
                 return Ok(None);

@@ -114,7 +114,7 @@ async fn a_version_that_the_archive_has_lost_replaces_no_object() {
 }
 
 #[tokio::test]
-async fn archived_files_are_not_released_on_a_view_of_the_versions_that_has_changed() {
+async fn writes_to_its_key_do_not_hold_up_the_expiry_of_an_archived_entry() {
     let (fixture, bucket, _) = with_archived_object().await;
     fixture.delete(&bucket, "key").await;
     let (trash, mut expiry) = (fixture.store.trash(), Transaction::new());
@@ -122,8 +122,68 @@ async fn archived_files_are_not_released_on_a_view_of_the_versions_that_has_chan
         .delete_entry(&mut expiry, &trash.list(bucket.record.id, "", None, 1).await.unwrap()[0])
         .await
         .unwrap();
-    fixture.put(&bucket, "key", b"a version that the reads have missed").await;
-    assert!(!fixture.store.try_commit(expiry).await.unwrap());
+    fixture.put(&bucket, "key", b"new").await;
+    assert!(fixture.store.try_commit(expiry).await.unwrap());
+    assert!(is_released(&fixture).await);
+}
+
+#[tokio::test]
+async fn a_version_that_keeps_becoming_the_latest_one_keeps_its_archived_files() {
+    let (fixture, bucket, _) = with_archived_object().await;
+    let (archived, trash) = (moment(&fixture).await, fixture.store.trash());
+    fixture.delete(&bucket, "key").await;
+    restore(&fixture, archived).await;
+    let bucket = set(&fixture, &bucket, Versioning::Enabled).await;
+    let entries = trash.list(bucket.record.id, "", None, 100).await.unwrap();
+    let entry = entries.iter().find(|entry| entry.version.record.body.archived.is_some()).unwrap();
+    let task =
+        crate::meta::keys::archive_delete_task(entry.version.record.body.archived.as_ref().unwrap().id);
+    let (store, runtime) = (Arc::clone(&fixture.store), tokio::runtime::Handle::current());
+    let toggle = async move || {
+        let (objects, key, origin) = (store.objects(), name("key"), &crate::store::ChangeOrigin::Server);
+        for _ in 0..300 {
+            objects.delete_object(&bucket, &key, ("owner", origin), always).await.unwrap();
+            let versions = objects.all_versions(bucket.record.id, "key").await.unwrap();
+            let marker =
+                versions.iter().find(|it| it.record.head.is_delete_marker).unwrap().record.head.version;
+            let allow = |_: Option<&crate::meta::records::Object>| Ok::<(), ()>(());
+            objects.delete_object_version(&bucket, &key, marker, origin, allow).await.unwrap();
+        }
+    };
+    let client = std::thread::spawn(move || runtime.block_on(toggle()));
+    while !client.is_finished() {
+        let mut expiry = Transaction::new();
+        trash.delete_entry(&mut expiry, entry).await.unwrap();
+        let releases = expiry.changed_rows().any(|row| *row == task);
+        assert!(!(releases && fixture.store.try_commit(expiry).await.unwrap()));
+        tokio::task::yield_now().await;
+    }
+    client.join().unwrap();
+}
+
+#[tokio::test]
+async fn a_paused_scrub_holds_up_no_restore() {
+    struct Paused(tokio::sync::Notify);
+    impl crate::store::Throttle for Paused {
+        async fn spent(&self, _: u64, _: Duration) {
+            self.0.notify_one();
+            std::future::pending::<()>().await;
+        }
+    }
+    let (fixture, bucket, _) = with_archived_object().await;
+    let (version, paused) =
+        (fixture.object(&bucket, "key").await.unwrap(), Paused(tokio::sync::Notify::new()));
+    let id = version.record.body.archived.as_ref().unwrap().id;
+    let mut scrub = crate::recovery::archive_repair::ArchiveRepair::new(&fixture.store, &paused);
+    let mut scrub = Box::pin(scrub.mend(id, (&version.row, &version.record), true));
+    tokio::select! {
+        _ = &mut scrub => panic!("the scrub has not paused"),
+        () = paused.0.notified() => {}
+    }
+    fixture.delete(&bucket, "key").await;
+    let entries = fixture.store.trash().list(bucket.record.id, "", None, 1).await.unwrap();
+    fixture.store.restores().restore_entry(&bucket, &entries[0].name).await.unwrap();
+    assert!(fixture.object(&bucket, "key").await.is_some());
 }
 
 #[tokio::test]

@@ -28,12 +28,7 @@ impl ArchiveQueue<'_> {
         is_leaving: impl Fn(&RowKey) -> bool,
     ) -> Result<(), Error> {
         let Some(archived) = &version.body.archived else { return Ok(()) };
-        let versions = self.store.objects().all_versions(key.0, key.1).await?;
-        // A version that becomes the current one between the reads of these rows is in neither of them.
-        for row in [keys::current(key.0, key.1), keys::delete_marker(key.0, key.1)] {
-            let revision = versions.iter().find(|version| version.row == row).map(|version| version.revision);
-            transaction.expect_unchanged(row, revision);
-        }
+        let versions = self.consistent_versions(transaction, key).await?;
         match self.other_user((key, versions), archived.id, is_leaving).await? {
             // Otherwise two commits could each leave the files to the row that the other one deletes.
             Some(user) => transaction.expect(Expect::Revision(user.row, user.revision)),
@@ -43,6 +38,39 @@ impl ArchiveQueue<'_> {
             ),
         }
         Ok(())
+    }
+
+    /// Returns all versions that a key had at one moment.
+    ///
+    /// A version that becomes the latest one during the reads is missed, so they count only if the latest one has not changed. If it changes
+    /// every time, that becomes a condition of the commit. It is the last resort, since a write to the key then fails a whole batch.
+    async fn consistent_versions(
+        self,
+        transaction: &mut Transaction,
+        (bucket, key): (BucketId, &str),
+    ) -> Result<Vec<Object>, Error> {
+        const READS_MAX: usize = 20;
+        let (objects, mut reads) = (self.store.objects(), 0);
+        loop {
+            let versions = objects.all_versions(bucket, key).await?;
+            let latest = [keys::current(bucket, key), keys::delete_marker(bucket, key)].map(|row| {
+                let revision =
+                    versions.iter().find(|version| version.row == row).map(|version| version.revision);
+                (row, revision)
+            });
+            let mut is_unchanged = true;
+            // A marker that is removed after its read makes a current object, which the second read finds.
+            for (row, revision) in latest.iter().rev() {
+                is_unchanged &= objects.read_row(row.clone()).await?.map(|now| now.revision) == *revision;
+            }
+            reads += 1;
+            if is_unchanged {
+                return Ok(versions);
+            } else if reads == READS_MAX {
+                latest.into_iter().for_each(|(row, revision)| transaction.expect_unchanged(row, revision));
+                return Ok(versions);
+            }
+        }
     }
 
     /// Returns the id of archived files that have a blob, if that is a retrieved copy.

@@ -30,7 +30,7 @@ impl BlobLocks {
         is_free.then(|| BlobLock { blob_locks: Arc::clone(self), blob })
     }
 
-    /// Waits until a blob is locked. Only the sweep does this, so there is no deadlock.
+    /// Waits until a blob is locked. Only the sweep waits while it holds other locks, so there is no deadlock.
     pub(crate) async fn lock(self: &Arc<Self>, blob: BlobId) -> Result<BlobLock, Error> {
         let begun = timer::now();
         loop {

@@ -294,8 +294,7 @@ impl Trash<'_> {
         else {
             return Ok(None);
         };
-        let busy = || Error::unavailable("the archived files of a version are being moved or deleted");
-        let lock = self.store.guards.blob_locks.try_lock(archived.id).ok_or_else(busy)?;
+        let lock = self.store.guards.blob_locks.lock(archived.id).await?;
         let history = self.store.metadata.get::<SiteHistory>(&SystemRow::SiteHistory.row()).await?;
         let is_unprotected = entry.id.has(TrashFlags::COMPARED)
             || history.is_some_and(|history| entry.id.at <= history.record.own_until)
