@@ -26,8 +26,8 @@ use crate::store::Store;
 use crate::store::UpdateError;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::trash::key_history::SAVE_TIME;
+use crate::store::trash::key_history::is_save;
 use crate::store::trash::key_history::is_temporary;
-use crate::store::trash::key_history::is_temporary_for;
 
 /// Links and shares that one file or folder can have.
 pub const BINDINGS_MAX: usize = 2000;
@@ -281,8 +281,7 @@ impl SharedPaths<'_> {
     ) -> Result<bool, Error> {
         let backup = format!("{key}~");
         let is_new_content = |(from, written): (&str, Timestamp)| {
-            let age = self.store.now().distance(written);
-            from != backup && age <= SAVE_TIME && is_temporary_for(from, key, age)
+            from != backup && is_save(from, key, self.store.now().distance(written))
         };
         if is_folder(key) || is_temporary(key) || !from.is_none_or(is_new_content) {
             return Ok(false);

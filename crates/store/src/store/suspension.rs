@@ -14,7 +14,7 @@ use super::sharing::GrantHeir;
 use super::sharing::SharedPaths;
 use super::sharing::is_folder;
 use super::trash::key_history::SAVE_TIME;
-use super::trash::key_history::is_temporary_for;
+use super::trash::key_history::is_save;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::meta::Expect;
@@ -45,7 +45,7 @@ fn is_temporary_of(key: &str, other: &str, age: Duration) -> bool {
     let folder = &key[..key.rfind('/').map_or(0, |slash| slash + 1)];
     other.strip_prefix(folder).is_some_and(|rest| match rest.split_once('/') {
         Some((subfolder, name)) => subfolder.contains(".sb-") && !is_folder(name),
-        None => is_temporary_for(rest, &key[folder.len()..], age),
+        None => is_save(rest, &key[folder.len()..], age),
     })
 }
 

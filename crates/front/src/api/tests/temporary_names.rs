@@ -95,16 +95,22 @@ async fn an_older_file_that_its_author_renames_over_another_outlasts_thinning() 
 #[actix_rt::test]
 async fn an_older_file_with_a_name_like_that_of_a_save_leaves_a_deleted_file_in_the_bin() {
     let Some(clock) = TestClock::take() else { return };
-    for (age, deleted) in [(0, 0), (600, 1)] {
+    for (name, age, deleted) in [
+        ("plan.2024Q1", 0, 0),
+        ("plan.2024Q1", 600, 1),
+        ("plan.bak", 0, 0),
+        ("plan.bak", 600, 1),
+        ("20240101", 600, 1),
+    ] {
         let server = Server::new();
         let ada = server.registered("ada", 1000).await;
-        play(&ada, "+plan +plan.2024Q1", 77).await;
+        play(&ada, &format!("+plan +{name}"), 77).await;
         clock.advance(Duration::from_secs(age));
-        play(&ada, "-plan plan.2024Q1>plan", 0).await;
+        play(&ada, &format!("-plan {name}>plan"), 0).await;
         let store = &server.fixture.store;
         let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap().record.id;
         let history = store.trash().histories(home, "plan", None).await.unwrap().0.remove(0);
-        assert_eq!(history.deleted_files().count(), deleted);
+        assert_eq!(history.deleted_files().count(), deleted, "{name} {age}");
     }
 }
 

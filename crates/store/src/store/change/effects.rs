@@ -41,8 +41,8 @@ use crate::store::receipts::Receipt;
 use crate::store::sharing::GrantHeir;
 use crate::store::trash::Trash;
 use crate::store::trash::entries::BY_SERVER;
+use crate::store::trash::key_history::is_save;
 use crate::store::trash::key_history::is_temporary;
-use crate::store::trash::key_history::is_temporary_for;
 use crate::store::trash::saves::may_be_backup;
 
 /// The versions of one key that a commit removes, keeps in another form, and adds.
@@ -219,7 +219,8 @@ impl<'a> KeyChange<'a> {
                 let (key, store) = (self.key.key.as_str(), self.store);
                 self.attempt.leaves_temporary_name |=
                     transition.renamed_from().is_some_and(|(from, written)| {
-                        is_temporary_for(from, key, store.now().distance(written)) && !is_temporary(key)
+                        (is_temporary(from) || is_save(from, key, store.now().distance(written)))
+                            && !is_temporary(key)
                     });
                 if transition.needs_room() { self.store.check_room() } else { Ok(()) }
             }

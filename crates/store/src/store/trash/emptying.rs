@@ -7,6 +7,7 @@ use super::Trash;
 use super::entries::KeySelection;
 use super::entries::TrashEntry;
 use super::expiry::BATCH;
+use super::key_history::is_temporary;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::meta::keys::trash;
@@ -99,11 +100,11 @@ impl Trash<'_> {
         let (mut known, mut copies) =
             (HashSet::<_>::from_iter(entries.iter().map(|it| it.name.entry())), Vec::new());
         for (index, entry) in entries.iter().enumerate() {
-            if entry.renamed_from().is_none() {
-                continue;
-            }
+            let Some(from) = entry.renamed_from() else { continue };
             let is_whole = is_exact && ends_in_deletion(&entries[index + 1..]);
-            let mut arrivals = Vec::from_iter((is_whole || entry.is_from_temporary()).then(|| entry.clone()));
+            let mut arrivals = Vec::from_iter(
+                (is_whole || is_temporary(from) || entry.completes_save()).then(|| entry.clone()),
+            );
             while let Some(arrival) = arrivals.pop() {
                 let Some(departure) = self.departure_of(&arrival).await? else { continue };
                 let mut found = if is_whole { self.entries_with(&departure).await? } else { vec![departure] };

@@ -26,14 +26,14 @@ use crate::store::charges::version_bytes;
 use crate::store::folder_marks::has_marks;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::trash::Trash;
+use crate::store::trash::key_history::is_save;
 use crate::store::trash::key_history::is_temporary;
-use crate::store::trash::key_history::is_temporary_for;
 
 /// Name of the user metadata in which the entry of an arrival has the earlier key.
 const RENAMED_FROM: &str = "from";
 
-/// Name of the user metadata that marks the arrival of a save whose earlier key does not show by itself that it is temporary.
-const SAVED: &str = ":saved";
+/// Name of the user metadata that says whether a rename has completed a save, `true` or `false`. Without it, the earlier key decides.
+const IS_SAVE: &str = ":save";
 
 /// Name of the user metadata that marks the entry of a change which no client has asked for.
 pub(in crate::store) const BY_SERVER: &str = ":server";
@@ -133,10 +133,9 @@ impl Trash<'_> {
         if let Some(keep) = self.keep_of(to.bucket())? {
             let mut entry = self.without_content(VersionId::NULL);
             entry.body.user_metadata.push((RENAMED_FROM.to_owned(), from.to_owned()));
-            if !is_temporary(from)
-                && is_temporary_for(from, to.key.as_str(), self.store.now().distance(written))
-            {
-                entry.body.user_metadata.push((SAVED.to_owned(), String::new()));
+            let is_save = is_save(from, to.key.as_str(), self.store.now().distance(written));
+            if is_save != is_temporary(from) {
+                entry.body.user_metadata.push((IS_SAVE.to_owned(), is_save.to_string()));
             }
             self.add(transaction, to, (TrashKind::Added, keep), &with_actor(entry, actor));
         }
@@ -307,10 +306,11 @@ impl TrashEntry {
         (self.name.id.kind == TrashKind::Added && name == RENAMED_FROM).then_some(key.as_str())
     }
 
-    /// Returns whether the entry records the arrival of an object from a key that programs use while they save this one.
-    pub(super) fn is_from_temporary(&self) -> bool {
-        let is_saved = || self.version.record.body.user_metadata.iter().any(|(name, _)| name == SAVED);
-        self.renamed_from().is_some_and(|from| is_temporary(from) || is_saved())
+    /// Returns whether the entry records the arrival of content that a program has just written under a temporary name.
+    pub(super) fn completes_save(&self) -> bool {
+        let recorded = self.version.record.body.user_metadata.iter().find(|(name, _)| name == IS_SAVE);
+        self.renamed_from()
+            .is_some_and(|from| recorded.map_or_else(|| is_temporary(from), |(_, is)| is == "true"))
     }
 
     /// Adds the deletion of the rows of this entry to a transaction. The caller releases its content, or takes it.

@@ -213,9 +213,7 @@ fn changes_hands(entries: &[TrashEntry], is_undone: impl Fn(usize) -> bool) -> b
         _ => is_folder(&entry.name.key) && entry.is_removal(),
     };
     let is_save = |index: usize| {
-        entries[index].is_from_temporary()
-            && index > 0
-            && entries[index - 1].name.id.kind == TrashKind::Removed
+        entries[index].completes_save() && index > 0 && entries[index - 1].name.id.kind == TrashKind::Removed
     };
     let has_arrived =
         (0..entries.len()).any(|index| entries[index].renamed_from().is_some() && !is_save(index));

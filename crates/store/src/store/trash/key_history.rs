@@ -57,11 +57,11 @@ pub(in crate::store) fn is_temporary(key: &str) -> bool {
         || [".goutputstream-", ".sb-", "___jb_"].iter().any(|part| key.contains(part))
 }
 
-/// Returns whether a program can have written the new content of `key` under the key `other`, a time of `age` before its rename.
+/// Returns whether a rename from `other` to `key` completes a save. `age` is the time since its content was written.
 ///
-/// Besides the temporary names, those are the ones that rsync, sed and Qt derive from a random suffix. People use such names too, as in
-/// `budget.2024Q1`, so they count only for content that was just written.
-pub(in crate::store) fn is_temporary_for(other: &str, key: &str, age: Duration) -> bool {
+/// Besides the temporary names, programs use those that rsync, sed and Qt derive from a random suffix. People use both kinds too, as in
+/// `plan.bak` or `budget.2024Q1`, so a name counts only for content that was just written.
+pub(in crate::store) fn is_save(other: &str, key: &str, age: Duration) -> bool {
     const SUFFIX_BYTES: usize = 6;
     let (folder, name) = key.split_at(key.rfind('/').map_or(0, |slash| slash + 1));
     let suffix = |start: &str| {
@@ -73,7 +73,7 @@ pub(in crate::store) fn is_temporary_for(other: &str, key: &str, age: Duration) 
     let is_random = |suffix: &str| suffix[1..].bytes().any(|byte| byte.is_ascii_uppercase());
     let is_derived = suffix(&format!(".{name}.")).is_some()
         || [format!("{name}."), "sed".to_owned()].iter().any(|start| suffix(start).is_some_and(is_random));
-    is_temporary(other) || is_derived && age <= SAVE_TIME
+    age <= SAVE_TIME && (is_temporary(other) || is_derived)
 }
 
 /// Returns whether two rows have the result of the same write.
@@ -123,7 +123,7 @@ impl KeyHistory {
             Some(_) => {
                 let deleted = earlier.last().filter(|last| last.name.id.kind == TrashKind::Deleted)?;
                 let is_save =
-                    entry.is_from_temporary() && entry.name.id.at.since(deleted.name.id.at) <= SAVE_TIME;
+                    entry.completes_save() && entry.name.id.at.since(deleted.name.id.at) <= SAVE_TIME;
                 is_save.then_some(index - 1)?
             }
             None => {

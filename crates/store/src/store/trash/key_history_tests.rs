@@ -97,12 +97,12 @@ fn temporary_names_are_those_of_known_programs() {
         assert!(!is_temporary(key), "{key}");
     }
     for other in ["d/.a.txt.q1w2e3", "d/a.txt.qWerty", "d/sedq1W2e3", "b.tmp"] {
-        assert!(is_temporary_for(other, "d/a.txt", SAVE_TIME), "{other}");
-        assert_eq!(is_temporary_for(other, "d/a.txt", SAVE_TIME * 2), is_temporary(other), "{other}");
+        assert!(is_save(other, "d/a.txt", SAVE_TIME), "{other}");
+        assert!(!is_save(other, "d/a.txt", SAVE_TIME * 2), "{other}");
     }
     for other in
         ["d/a.txt.backup", "d/a.txt.Draft1", "d/sediments", "d/b.txt.qWerty", "a.txt.qWerty", "d/.a.txt.ääa1"]
     {
-        assert!(!is_temporary_for(other, "d/a.txt", SAVE_TIME), "{other}");
+        assert!(!is_save(other, "d/a.txt", SAVE_TIME), "{other}");
     }
 }

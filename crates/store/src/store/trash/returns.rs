@@ -33,7 +33,7 @@ impl KeyHistory {
         let removal =
             earlier.iter().rfind(|it| it.is_removal() && is_same_write(&it.version.record, content))?;
         let is_save = |entry: &TrashEntry| {
-            matches!(entry.name.id.kind, TrashKind::Removed | TrashKind::Changed) || entry.is_from_temporary()
+            matches!(entry.name.id.kind, TrashKind::Removed | TrashKind::Changed) || entry.completes_save()
         };
         let is_same =
             self.entries[index + 1..].iter().all(is_save) && !is_newer_than(since, content, earlier);

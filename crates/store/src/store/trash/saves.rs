@@ -73,7 +73,7 @@ impl Trash<'_> {
 fn is_save(departure: &TrashEntry, later: &[TrashEntry]) -> bool {
     let is_new_content = |entry: &TrashEntry| match entry.name.id.kind {
         TrashKind::Removed | TrashKind::Changed => true,
-        TrashKind::Added => entry.is_from_temporary(),
+        TrashKind::Added => entry.completes_save(),
         TrashKind::Renamed | TrashKind::Deleted | TrashKind::Purged => false,
     };
     departure.name.id.kind == TrashKind::Renamed && later.iter().all(is_new_content)

@@ -127,7 +127,7 @@ impl KeyHistory {
         let is_save = |arrival: &TrashEntry| {
             let is_new = || self.content_after(index).is_some_and(|content| is_own_and_new(content, arrival));
             arrival.renamed_from().is_some() && is_temporary(&earlier.name.key)
-                || arrival.is_from_temporary() && is_new()
+                || arrival.completes_save() && is_new()
         };
         let belongs_to_next = |entry: &&TrashEntry| {
             earlier.is_removal() && (kind(entry) == TrashKind::Changed || is_save(entry))
@@ -206,7 +206,7 @@ impl Trash<'_> {
             let is_version = |it: &TrashEntry| it.is_removal() && it.version.record.head.size > 0;
             let has_own_versions = !is_temporary(from) && !history.is_later_session(&earlier, entry);
             let is_step_of_save = |it: &TrashEntry| {
-                entry.is_from_temporary()
+                entry.completes_save()
                     && entry.name.id.at.distance(it.version.record.head.modified) <= SAVE_TIME
             };
             let has_past = |it: &&TrashEntry| {
