@@ -14,6 +14,7 @@ use crate::meta::keys::trash;
 use crate::meta::records;
 use crate::meta::records::ArchiveDeleteTask;
 use crate::meta::records::Empty;
+use crate::s3::versioning::Versioning;
 use crate::store::ArchiveQueue;
 use crate::store::Error;
 use crate::store::Object;
@@ -42,35 +43,35 @@ impl ArchiveQueue<'_> {
 
     /// Returns all versions that a key had at one moment.
     ///
-    /// A version that becomes the latest one during the reads is missed, so they count only if the latest one has not changed. If it changes
-    /// every time, that becomes a condition of the commit. It is the last resort, since a write to the key then fails a whole batch.
+    /// A version that becomes the latest one during the reads is missed. So they count only if they have found a latest version, and it has
+    /// not changed. Otherwise that becomes a condition of the commit. It is the last resort, since a write to the key then fails a whole batch.
     async fn consistent_versions(
         self,
         transaction: &mut Transaction,
         (bucket, key): (BucketId, &str),
     ) -> Result<Vec<Object>, Error> {
         const READS_MAX: usize = 20;
-        let (objects, mut reads) = (self.store.objects(), 0);
-        loop {
-            let versions = objects.all_versions(bucket, key).await?;
-            let latest = [keys::current(bucket, key), keys::delete_marker(bucket, key)].map(|row| {
-                let revision =
-                    versions.iter().find(|version| version.row == row).map(|version| version.revision);
-                (row, revision)
-            });
-            let mut is_unchanged = true;
-            // A marker that is removed after its read makes a current object, which the second read finds.
-            for (row, revision) in latest.iter().rev() {
-                is_unchanged &= objects.read_row(row.clone()).await?.map(|now| now.revision) == *revision;
-            }
-            reads += 1;
-            if is_unchanged {
-                return Ok(versions);
-            } else if reads == READS_MAX {
-                latest.into_iter().for_each(|(row, revision)| transaction.expect_unchanged(row, revision));
+        let (objects, rows) =
+            (self.store.objects(), [keys::current(bucket, key), keys::delete_marker(bucket, key)]);
+        let mut versions = Vec::new();
+        for _ in 0..READS_MAX {
+            versions = objects.all_versions(bucket, key).await?;
+            let Some(latest) = versions.iter().find(|version| rows.contains(&version.row)) else { break };
+            if objects.read_row(latest.row.clone()).await?.is_some_and(|now| now.revision == latest.revision)
+            {
                 return Ok(versions);
             }
         }
+        // Without versioning, a key has one row, which one read shows.
+        if self.store.metadata.usage(bucket).await?.is_some_and(|usage| usage.versioning != Versioning::Never)
+        {
+            for row in rows {
+                let revision =
+                    versions.iter().find(|version| version.row == row).map(|version| version.revision);
+                transaction.expect_unchanged(row, revision);
+            }
+        }
+        Ok(versions)
     }
 
     /// Returns the id of archived files that have a blob, if that is a retrieved copy.
