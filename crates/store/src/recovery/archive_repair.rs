@@ -43,11 +43,9 @@ impl<'a, P: Throttle> ArchiveRepair<'a, P> {
             let Err(error) = archive.verify_part((id, blob), reads_all, self.throttle).await else {
                 continue;
             };
-            // The lock delays a deletion in the archive, so a repair leaves no files of a deleted version. It also delays a restore, so
-            // intact files are read without it.
-            let _lock = store.guards.blob_locks.lock(id).await?;
-            let now = store.metadata.get::<records::Object>(row).await?;
-            if now.and_then(|now| now.record.body.archived).is_none_or(|archived| archived.id != id) {
+            // The lock delays a deletion in the archive, so a repair leaves no files of a deleted version.
+            let _lock = store.guards.blob_locks.share(id).await?;
+            if !is_in_row(store, id, row).await? {
                 return Ok(None);
             }
             if !matches!(error, Error::Damaged { .. }) {
@@ -96,4 +94,10 @@ impl<'a, P: Throttle> ArchiveRepair<'a, P> {
         }
         Ok(self.repositories.as_deref().unwrap_or_default())
     }
+}
+
+/// Returns whether a row still has the version with this id in the archive.
+pub(super) async fn is_in_row(store: &Store, id: BlobId, row: &RowKey) -> Result<bool, Error> {
+    let now = store.metadata.get::<records::Object>(row).await?;
+    Ok(now.and_then(|now| now.record.body.archived).is_some_and(|archived| archived.id == id))
 }

@@ -1,7 +1,8 @@
 //! Locks on blobs for background work. Repair creates copies and the reclaimer deletes them, but never of the same blob
 //! at the same time.
 
-use std::collections::HashSet;
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,25 +21,50 @@ const WAIT_MAX: Duration = Duration::from_secs(30);
 /// Set of locked blobs.
 #[derive(Default)]
 pub(crate) struct BlobLocks {
-    blobs: Mutex<HashSet<BlobId>>,
+    blobs: Mutex<HashMap<BlobId, LockHolders>>,
+}
+
+enum LockHolders {
+    Exclusive,
+    Shared(usize),
 }
 
 impl BlobLocks {
     /// Locks a blob until the returned guard is dropped. Returns `None` if the blob is already locked.
     pub(crate) fn try_lock(self: &Arc<Self>, blob: BlobId) -> Option<BlobLock> {
-        let is_free = self.blobs.lock().insert(blob);
-        is_free.then(|| BlobLock { blob_locks: Arc::clone(self), blob })
+        match self.blobs.lock().entry(blob) {
+            Entry::Vacant(free) => free.insert(LockHolders::Exclusive),
+            Entry::Occupied(_) => return None,
+        };
+        Some(BlobLock { blob_locks: Arc::clone(self), blob })
+    }
+
+    fn try_share(self: &Arc<Self>, blob: BlobId) -> Option<BlobLock> {
+        match self.blobs.lock().entry(blob).or_insert(LockHolders::Shared(0)) {
+            LockHolders::Shared(holders) => *holders += 1,
+            LockHolders::Exclusive => return None,
+        }
+        Some(BlobLock { blob_locks: Arc::clone(self), blob })
     }
 
     /// Waits until a blob is locked. Only the sweep waits while it holds other locks, so there is no deadlock.
     pub(crate) async fn lock(self: &Arc<Self>, blob: BlobId) -> Result<BlobLock, Error> {
-        let begun = timer::now();
-        loop {
-            match self.try_lock(blob) {
-                Some(lock) => return Ok(lock),
-                None if timer::since(begun) < WAIT_MAX => timer::sleep(RETRY_INTERVAL).await,
-                None => return Err(Error::unavailable(format!("another job has locked the part {blob}"))),
-            }
+        wait_for(blob, || self.try_lock(blob)).await
+    }
+
+    /// Waits for a lock that keeps out only the exclusive ones. It is for work that must not overlap with a deletion.
+    pub(crate) async fn share(self: &Arc<Self>, blob: BlobId) -> Result<BlobLock, Error> {
+        wait_for(blob, || self.try_share(blob)).await
+    }
+}
+
+async fn wait_for(blob: BlobId, attempt: impl Fn() -> Option<BlobLock>) -> Result<BlobLock, Error> {
+    let begun = timer::now();
+    loop {
+        match attempt() {
+            Some(lock) => return Ok(lock),
+            None if timer::since(begun) < WAIT_MAX => timer::sleep(RETRY_INTERVAL).await,
+            None => return Err(Error::unavailable(format!("another job has locked the part {blob}"))),
         }
     }
 }
@@ -51,6 +77,14 @@ pub(crate) struct BlobLock {
 
 impl Drop for BlobLock {
     fn drop(&mut self) {
-        self.blob_locks.blobs.lock().remove(&self.blob);
+        let mut blobs = self.blob_locks.blobs.lock();
+        match blobs.get_mut(&self.blob) {
+            Some(LockHolders::Shared(holders)) if *holders > 1 => *holders -= 1,
+            _ => drop(blobs.remove(&self.blob)),
+        }
     }
 }
+
+#[cfg(test)]
+#[path = "blob_locks_tests.rs"]
+mod tests;

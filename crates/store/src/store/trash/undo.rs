@@ -294,7 +294,7 @@ impl Trash<'_> {
         else {
             return Ok(None);
         };
-        let lock = self.store.guards.blob_locks.lock(archived.id).await?;
+        let lock = self.store.guards.blob_locks.share(archived.id).await?;
         let history = self.store.metadata.get::<SiteHistory>(&SystemRow::SiteHistory.row()).await?;
         let is_unprotected = entry.id.has(TrashFlags::COMPARED)
             || history.is_some_and(|history| entry.id.at <= history.record.own_until)
