@@ -9,6 +9,7 @@ use serde::Deserialize;
 use serde::Serialize;
 
 use super::archive_repair::ArchiveRepair;
+use super::archive_repair::is_in_row;
 use super::backup::archived::archived_id;
 use crate::base::BlobId;
 use crate::base::Timestamp;
@@ -53,6 +54,10 @@ struct ArchivePass {
     ids: BTreeSet<BlobId>,
     /// The reason why the last of them was not repaired. Only the log names objects, because the status needs no right to list them.
     reason: String,
+    /// The suspect versions that the pass has read.
+    met: BTreeSet<BlobId>,
+    /// Set while it looks once more for the other suspects. A version can move to a row that the scan has passed.
+    is_second_scan: bool,
 }
 
 /// The state of the scrub, which its job saves.
@@ -135,7 +140,8 @@ impl ArchiveScrub {
         let (mut repair, mut verified) = (ArchiveRepair::new(store, throttle), 0);
         for (row, version) in &rows {
             if let Some(id) = archived_id(row, &version.record) {
-                let depth = if self.last.ids.contains(&id) { ScrubDepth::All } else { pass.depth };
+                let is_suspect = self.last.ids.contains(&id);
+                let depth = pass.depth_for(id, is_suspect);
                 if depth != ScrubDepth::Nothing
                     && let Some(why) =
                         repair.mend(id, (row, &version.record), depth == ScrubDepth::All).await?
@@ -145,6 +151,9 @@ impl ArchiveScrub {
                     if !keys::trash::is_entry(row) || version.revision > roles_since {
                         pass.add(id, why);
                     }
+                }
+                if is_suspect && is_in_row(store, id, row).await? {
+                    pass.met.insert(id);
                 }
                 verified += u64::from(depth != ScrubDepth::Nothing);
             }
@@ -156,7 +165,13 @@ impl ArchiveScrub {
         match family {
             _ if rows.len() == BATCH => {}
             ColumnFamily::Current => *after = keys::all(ColumnFamily::Version),
-            _ => (self.last, self.ended, self.running) = (std::mem::take(pass), store.now(), None),
+            _ if !pass.is_second_scan && !self.last.ids.is_subset(&pass.met) => {
+                (pass.is_second_scan, *after) = (true, keys::all(ColumnFamily::Current));
+            }
+            _ => {
+                pass.met.clear();
+                (self.last, self.ended, self.running) = (std::mem::take(pass), store.now(), None);
+            }
         }
         Ok(verified)
     }
@@ -170,6 +185,15 @@ impl ArchiveScrub {
 }
 
 impl ArchivePass {
+    fn depth_for(&self, id: BlobId, is_suspect: bool) -> ScrubDepth {
+        match (is_suspect, self.is_second_scan) {
+            (true, true) if self.met.contains(&id) || self.ids.contains(&id) => ScrubDepth::Nothing,
+            (true, _) => ScrubDepth::All,
+            (false, true) => ScrubDepth::Nothing,
+            (false, false) => self.depth,
+        }
+    }
+
     fn add(&mut self, id: BlobId, reason: String) {
         self.damaged += 1;
         self.ids.extend((self.ids.len() < IDS_MAX).then_some(id));

@@ -200,3 +200,32 @@ async fn a_restore_withdraws_the_deletion_that_another_site_has_queued_unless_it
         assert_eq!((restored.is_err(), is_released(&fixture).await), (has_run, has_run));
     }
 }
+
+#[tokio::test]
+async fn the_scrub_remembers_a_damaged_version_that_becomes_current_during_its_pass() {
+    let (fixture, bucket, remote) = with_archived_object().await;
+    let (bucket, store) = (set(&fixture, &bucket, Versioning::Enabled).await, &fixture.store);
+    fixture.delete(&bucket, "key").await;
+    remote.objects.lock().clear();
+    let mut scrub = crate::recovery::archive_scrub::ArchiveScrub::default();
+    for moves in [false, true] {
+        scrub.begin(store, true, DAY);
+        // The first step reads the current objects.
+        scrub.advance(store, &Unthrottled).await.unwrap();
+        if moves {
+            let marker =
+                store.objects().all_versions(bucket.record.id, "key").await.unwrap()[0].record.head.version;
+            let allow = |_: Option<&crate::meta::records::Object>| Ok::<(), ()>(());
+            let origin = &crate::store::ChangeOrigin::Server;
+            store
+                .objects()
+                .delete_object_version(&bucket, &name("key"), marker, origin, allow)
+                .await
+                .unwrap();
+        }
+        while scrub.begin(store, false, DAY) {
+            scrub.advance(store, &Unthrottled).await.unwrap();
+        }
+        assert!(scrub.problem().is_some(), "{moves}");
+    }
+}
