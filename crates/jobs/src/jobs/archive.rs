@@ -33,8 +33,16 @@ const PAUSE: Duration = Duration::from_secs(2);
 const RETRY_AFTER: Duration = Duration::from_secs(60);
 const RETRY_COST_MAX: u32 = 10;
 
+/// Longest time until a failed move is tried again. An attempt can include days in which the job was paused or the machine suspended.
+const RETRY_MAX: Duration = Duration::from_secs(600);
+
 /// Time after which the next attempt of a failed move has begun and has probably ended.
 const ATTEMPT: Duration = Duration::from_secs(30);
+
+/// Returns the time until a move is tried again whose attempt has failed after `took`.
+fn retry_delay(took: Duration) -> Duration {
+    (took * RETRY_COST_MAX).clamp(RETRY_AFTER, RETRY_MAX)
+}
 
 /// Returns the reason of an error without its kind, for an [`Error::Unavailable`].
 fn reason_of(error: &Error) -> String {
@@ -90,7 +98,7 @@ impl ArchiveJob {
                 // A failed move must not delay the others.
                 Err(error) => {
                     tracing::warn!(%error, "an object could not be moved to or from the archive; the job will retry");
-                    let pause = RETRY_AFTER.max(timer::since(begun) * RETRY_COST_MAX);
+                    let pause = retry_delay(timer::since(begun));
                     self.store.archive_queue().postpone(task, self.clock.now().plus(pause)).await?;
                     self.failed_move = Some((timer::now() + pause + ATTEMPT, reason_of(&error)));
                     failed = Some(error);

@@ -77,3 +77,9 @@ async fn the_job_has_failed_also_while_it_has_a_backlog() {
     assert_eq!(job.step(&control).await.unwrap(), Step::Busy);
     assert_eq!(control.status().state, crate::jobs::State::Failed);
 }
+
+#[test]
+fn a_failed_move_is_retried_within_minutes_however_long_its_attempt_was() {
+    let delay = |seconds| super::retry_delay(Duration::from_secs(seconds)).as_secs();
+    assert_eq!([0, 30, 3 * 24 * 3600].map(delay), [60, 300, 600]);
+}
