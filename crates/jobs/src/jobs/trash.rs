@@ -78,6 +78,7 @@ impl TrashJob {
         self.suspended_after =
             self.store.sharing().expire_suspended(self.suspended_after.take(), set_aside).await?;
         trash.set_total(self.total).await?;
+        control.end_pass();
         self.pause = PAUSE.max(self.idle_visits * REST_FACTOR);
         self.reset();
         Ok(Step::Idle)
