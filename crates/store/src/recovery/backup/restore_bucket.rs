@@ -378,16 +378,13 @@ impl Backups<'_> {
 
     /// Waits until the old files of missing parts are deleted. The error lets other restores and a cancellation have their turn.
     async fn await_deletions(self, missing: &MissingContent) -> Result<(), Error> {
-        let begun = timer::now();
+        let (begun, maintenance) = (timer::now(), self.store.maintenance());
         for blob in &missing.blobs {
-            while self.store.metadata.get::<records::ReclaimTask>(&keys::reclaim(*blob)).await?.is_some()
-                && !self.store.maintenance().is_referenced(*blob).await?
-            {
+            while !maintenance.reclaim_for_rewrite(*blob).await? && !maintenance.is_referenced(*blob).await? {
                 if timer::since(begun) > WAIT_MAX {
                     return Err(Error::unavailable(
-                        "a restore waits until the reclaim job has deleted the old files of a part; \
-                         `holdall job list` shows whether it is paused, and in shared mode `holdall engines \
-                         hold 0s` releases a hold",
+                        "a restore waits until the old files of a part are deleted, which a running download delays; in \
+                         shared mode, the reclaim job does that after its delay, and `holdall engines hold 0s` releases a hold",
                     ));
                 }
                 timer::sleep(PAUSE).await;

@@ -213,15 +213,41 @@ async fn a_restore_names_the_deletion_that_it_waits_for_and_then_continues() {
         BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() };
     let plan = backups.request(&target, BackupOptions::default()).await.unwrap();
     backups.run(&plan, &Unthrottled).await.unwrap();
+    let download = fixture.store.guards.active_reads.enter(fixture.store.metadata.newest_commit());
     fixture.delete(&bucket, "key").await;
     let (name, into) = (BucketName::new("bucket").unwrap(), BucketName::new("restored").unwrap());
     backups.start_restore((&target, None), &name, Some(&into)).await.unwrap();
     let waiting = fixture.store.finish_restores().await.unwrap_err().to_string();
-    assert!(waiting.contains("the reclaim job"), "{waiting}");
-    fixture.reclaim_all().await;
+    assert!(waiting.contains("a running download"), "{waiting}");
+    drop(download);
     fixture.store.finish_restores().await.unwrap();
     let restored = fixture.store.buckets().get_by_name("restored").await.unwrap().unwrap();
     assert!(fixture.get(&restored, "key").await.unwrap() == content);
+}
+
+#[tokio::test]
+async fn a_lost_volume_holds_up_no_restore_of_deleted_objects() {
+    for fixture in [Fixture::new(3, 3), Fixture::new(4, 3).coded(2)] {
+        let (fixture, folder) = (with_keys(fixture), tempfile::tempdir().unwrap());
+        let (backups, bucket, content) =
+            (fixture.store.backups(), fixture.bucket("bucket").await, body(1, 2 << 20));
+        fixture.put(&bucket, "key", &content).await;
+        let target =
+            BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() };
+        let plan = backups.request(&target, BackupOptions::default()).await.unwrap();
+        backups.run(&plan, &Unthrottled).await.unwrap();
+        fixture.set_reachable(2, false);
+        fixture.delete(&bucket, "key").await;
+        let (name, into) = (BucketName::new("bucket").unwrap(), BucketName::new("restored").unwrap());
+        backups.start_restore((&target, None), &name, Some(&into)).await.unwrap();
+        fixture.store.finish_restores().await.unwrap();
+        // The volume returns with its old file.
+        fixture.set_reachable(2, true);
+        fixture.reclaim_all().await;
+        fixture.sweep_all().await;
+        let restored = fixture.store.buckets().get_by_name("restored").await.unwrap().unwrap();
+        assert!(fixture.get(&restored, "key").await.unwrap() == content);
+    }
 }
 
 /// Changes a byte in the second slice of each file.

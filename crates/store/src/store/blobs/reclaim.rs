@@ -31,6 +31,15 @@ struct ProcessedRow {
     _lock: BlobLock,
 }
 
+/// The treatment of files that a volume cannot delete now.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum UndeletedFiles {
+    /// The reclaim row stays until they are deleted.
+    Awaited,
+    /// They stay, because the blob is about to be written again with the same content. If that fails, the sweep deletes them.
+    Tolerated,
+}
+
 impl<'a> BlobMaintenance<'a> {
     /// Returns blobs that lost a reference, in the order of their ids.
     pub async fn reclaim_queue(
@@ -65,7 +74,7 @@ impl<'a> BlobMaintenance<'a> {
         if let Some(shared_mode) = &self.store.shared_mode {
             return self.reclaim_shared(shared_mode, key, row).await;
         }
-        self.commit_reclaim(self.delete_unreferenced(key, row).await?).await
+        self.commit_reclaim(self.delete_unreferenced(key, row, UndeletedFiles::Awaited).await?).await
     }
 
     /// Processes rows like [`Self::reclaim`], and returns the results in the same order. Local files are deleted one after the
@@ -77,10 +86,22 @@ impl<'a> BlobMaintenance<'a> {
         }
         let mut commits = Vec::with_capacity(rows.len());
         for (key, row) in rows {
-            let processed = self.delete_unreferenced(key, row).await;
+            let processed = self.delete_unreferenced(key, row, UndeletedFiles::Awaited).await;
             commits.push(async move { self.commit_reclaim(processed?).await });
         }
         join_all(commits).await
+    }
+
+    /// Processes the reclaim row of a blob that is about to be written again, so that neither the job nor an unreachable volume
+    /// delays that. Returns `false` if the row stays for now. In shared mode, it stays for the reclaim delay.
+    pub(crate) async fn reclaim_for_rewrite(self, blob: BlobId) -> Result<bool, Error> {
+        let key = keys::reclaim(blob);
+        let Some(row) = self.store.metadata.get::<ReclaimTask>(&key).await? else { return Ok(true) };
+        if self.store.is_shared() {
+            return Ok(false);
+        }
+        self.commit_reclaim(self.delete_unreferenced(&key, &row, UndeletedFiles::Tolerated).await?).await?;
+        Ok(!self.awaits_reclaim(blob).await?)
     }
 
     /// Deletes the files of a blob unless rows need them, and takes a blob without a reference out of its pack. Returns `None`
@@ -89,6 +110,7 @@ impl<'a> BlobMaintenance<'a> {
         self,
         key: &RowKey,
         row: &Stored<ReclaimTask>,
+        undeleted: UndeletedFiles,
     ) -> Result<Option<ProcessedRow>, Error> {
         let blob = row.record.blob;
         // Reads can return commits that are not acknowledged yet. If such a commit is lost, the row that references the
@@ -123,7 +145,12 @@ impl<'a> BlobMaintenance<'a> {
         }
         if deletes_files {
             failpoint!("store::reclaim::before_unlink");
-            self.store.parts.remove(blob).await?;
+            match (self.store.parts.remove(blob).await, undeleted) {
+                (Err(error), UndeletedFiles::Tolerated) => {
+                    tracing::debug!(%blob, %error, "cannot remove an old copy")
+                }
+                (removed, _) => removed?,
+            }
             failpoint!("store::reclaim::after_unlink");
             // A deleted blob needs no repair.
             transaction.delete(keys::repair(blob));

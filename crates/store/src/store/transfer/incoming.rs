@@ -106,7 +106,9 @@ async fn begin_blob(
     store: &Store,
     slice: &BlobSlice,
 ) -> Result<ControlFlow<SliceOutcome, BlobWriter>, Error> {
-    let (blob, epoch) = (slice.blob, store.read_epoch());
+    let blob = slice.blob;
+    store.maintenance().reclaim_for_rewrite(blob).await?;
+    let epoch = store.read_epoch();
     // The sweep may be deleting the files of an earlier attempt.
     let lock = store.guards.blob_locks.try_lock(blob);
     // In this order, because a commit ends the first state, and a delete ends the second.
