@@ -64,10 +64,7 @@ impl Job for ArchiveScrubJob {
     }
 
     fn resume(&mut self, cursor: &[u8]) {
-        // Without the settings of the archive, a pass begins at once, and fails at the first archived version.
-        if ArchiveScrub::is_needed(&self.store) {
-            self.scrub = transfer::decode(cursor).unwrap_or_default();
-        }
+        self.scrub = ArchiveScrub::resume(&self.store, cursor);
     }
 
     fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {

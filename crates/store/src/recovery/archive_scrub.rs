@@ -93,7 +93,18 @@ impl ArchiveScrub {
 
     /// Returns whether a store has an archive, or may still have versions in one that it no longer has the settings of.
     pub async fn may_find_versions(store: &Store) -> bool {
-        Self::is_needed(store) || store.job_state().load(Self::JOB).await.is_ok_and(|job| job.is_some())
+        Self::is_needed(store) || !matches!(store.job_state().load(Self::JOB).await, Ok(None))
+    }
+
+    /// Continues with a saved state. Without the settings of the archive, a pass begins at once, and fails at the first archived
+    /// version.
+    pub fn resume(store: &Store, saved: &[u8]) -> Self {
+        let mut scrub: Self = transfer::decode(saved).unwrap_or_default();
+        if !Self::is_needed(store) {
+            let depth = scrub.running.as_ref().map(|(pass, _)| pass.depth).unwrap_or_default();
+            scrub.restart(store, depth.max(ScrubDepth::LastBlocks));
+        }
+        scrub
     }
 
     /// Begins a pass if one is requested or due. Returns whether one is running.
@@ -116,12 +127,22 @@ impl ArchiveScrub {
             rest if last.ids.len() > known || known > 0 && rest >= RETRY => ScrubDepth::Nothing,
             _ => return false,
         };
-        if depth != ScrubDepth::Nothing {
-            self.began = now;
-        }
-        self.running =
-            Some((ArchivePass { depth, ..ArchivePass::default() }, keys::all(ColumnFamily::Current)));
+        self.restart(store, depth);
         true
+    }
+
+    /// Begins a pass. The findings of an unfinished one stay until it has ended.
+    fn restart(&mut self, store: &Store, depth: ScrubDepth) {
+        if depth != ScrubDepth::Nothing {
+            self.began = store.now();
+        }
+        let new = (ArchivePass { depth, ..ArchivePass::default() }, keys::all(ColumnFamily::Current));
+        if let Some((unfinished, _)) = self.running.replace(new).filter(|(pass, _)| pass.damaged > 0) {
+            let last = &mut self.last;
+            last.ids.extend(unfinished.ids);
+            last.damaged = last.damaged.max(unfinished.damaged).max(last.ids.len() as u64);
+            last.reason = unfinished.reason;
+        }
     }
 
     /// Verifies the next versions, and returns their number. After an error, the same call continues.
