@@ -20,7 +20,7 @@ mod ownership;
 mod put;
 mod read;
 pub(super) mod remote;
-mod restore;
+pub(in crate::store) mod restore;
 pub(crate) mod slices;
 pub(super) mod verify;
 

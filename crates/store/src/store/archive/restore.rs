@@ -10,12 +10,14 @@ use crate::base::VolumeClass;
 use crate::local::NewBlob;
 use crate::meta::Transaction;
 use crate::meta::keys;
+use crate::meta::records;
 use crate::meta::records::Archived;
 use crate::meta::records::ReclaimTask;
 use crate::meta::records::Restoration;
 use crate::store::ArchiveQueue;
 use crate::store::Error;
 use crate::store::Throttle;
+use crate::store::blobs::blob_locks::BlobLock;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::commit::StagedBlobs;
 use crate::sys::failpoint::failpoint;
@@ -24,24 +26,30 @@ use crate::volume::BUFFER_BYTES;
 use crate::volume::BlockSums;
 use crate::volume::Tail;
 
+/// The part files of an archived version on the volumes, until a commit references them.
+#[derive(Default)]
+pub(in crate::store) struct RetrievedParts {
+    pub(in crate::store) blobs: StagedBlobs,
+    /// Number of bytes that were read from the archive.
+    bytes: u64,
+    /// While a blob is locked it is not unlinked, so a new reference can join an existing one.
+    _locks: Vec<BlobLock>,
+}
+
 impl<'a> ArchiveQueue<'a> {
-    /// Copies the part files of a version to the volumes, for this number of days. Returns the number of
-    /// bytes read.
-    pub(super) async fn restore_version<P: Throttle>(
+    /// Copies the part files of an archived version to the volumes, unless these have them. Returns `None` if it has changed.
+    pub(in crate::store) async fn retrieve<P: Throttle>(
         self,
-        version: Version<'_>,
-        days: u32,
+        object: &records::Object,
         throttle: &P,
-    ) -> Result<u64, Error> {
-        let object = &version.object.record;
+    ) -> Result<Option<RetrievedParts>, Error> {
         self.store.check_room()?;
-        let Some(archived) = &object.body.archived else { return Ok(0) };
-        let Some(blobs) = self.store.objects().blobs_of(object).await? else { return Ok(0) };
+        let Some(archived) = &object.body.archived else { return Ok(None) };
+        let Some(blobs) = self.store.objects().blobs_of(object).await? else { return Ok(None) };
         let class = self.store.volume_class(&object.head.storage_class);
         self.check_free_space((archived.id, &blobs), object.head.size, class).await?;
         let (mut locks, mut guards, mut bytes) = (Vec::new(), Vec::new(), 0);
         for blob in &blobs {
-            // While the blob is locked it is not unlinked, so a new reference can join an existing one.
             locks.push(self.store.guards.blob_locks.try_lock(*blob).ok_or_else(|| busy(*blob))?);
             if !self.store.maintenance().is_referenced(*blob).await? {
                 self.check_unused(*blob).await?;
@@ -53,10 +61,27 @@ impl<'a> ArchiveQueue<'a> {
                 bytes += length;
             }
         }
+        Ok(Some(RetrievedParts { blobs: StagedBlobs::new(guards), bytes, _locks: locks }))
+    }
+
+    /// Copies the part files of a version to the volumes, for this number of days. Returns the number of
+    /// bytes read.
+    pub(super) async fn restore_version<P: Throttle>(
+        self,
+        version: Version<'_>,
+        days: u32,
+        throttle: &P,
+    ) -> Result<u64, Error> {
+        let object = &version.object.record;
+        let (Some(archived), Some(RetrievedParts { blobs, bytes, _locks })) =
+            (&object.body.archived, self.retrieve(object, throttle).await?)
+        else {
+            return Ok(0);
+        };
         failpoint!("store::archive::fetched");
         let until = self.store.calendar().midnight(self.store.clock.now(), days);
         let restored = Archived { id: archived.id, restoration: Some(Restoration::Until(until)) };
-        if !self.commit_move(version, restored, StagedBlobs::new(guards)).await? {
+        if !self.commit_move(version, restored, blobs).await? {
             return Ok(0);
         }
         self.store.metrics.restored_bytes.inc_by(bytes);

@@ -29,6 +29,7 @@ use crate::store::Error;
 use crate::store::Object;
 use crate::store::Unthrottled;
 use crate::store::UpdateError;
+use crate::store::archive::restore::RetrievedParts;
 use crate::store::blobs::blob_locks::BlobLock;
 use crate::store::change::Cause;
 use crate::store::change::KeyChange;
@@ -39,6 +40,8 @@ use crate::store::objects::object::PendingObject;
 
 const WOULD_BE_LOST: &str =
     "the trash is off, so the current object would be lost; `holdall bucket trash` turns it on";
+
+const HAS_CHANGED: &str = "the file has changed meanwhile";
 
 /// A version as it was at the time of a restore.
 #[derive(Debug, Clone)]
@@ -97,6 +100,24 @@ impl ClientChanges {
     }
 }
 
+impl PastVersion {
+    /// Refuses a version that would share archived content with another key, or with a version that is not in the trash.
+    fn check_archived(&self, (bucket, key): (BucketId, &str)) -> Result<(), String> {
+        let advice = match TrashKey::of_entry(&self.source.row) {
+            _ if self.record.body.archived.is_none() => return Ok(()),
+            Some(entry) if entry.bucket == bucket && entry.key == key => return Ok(()),
+            Some(_) => {
+                "restore it to its own bucket and key, whose name must be free if it was deleted, and copy it with an S3 client"
+            }
+            None => "copy it with an S3 client",
+        };
+        Err(format!(
+            "its version {} is archived, and cannot have a second place; {advice}",
+            self.record.head.version
+        ))
+    }
+}
+
 impl RestoreAction {
     /// Returns the version that the action brings back.
     const fn version(&self) -> Option<&records::Object> {
@@ -107,21 +128,10 @@ impl RestoreAction {
         }
     }
 
-    /// Refuses an action that would share archived content with another key, or with a version that is not in the trash.
-    pub(crate) fn check_archived(&self, (bucket, key): (BucketId, &str)) -> Result<(), String> {
+    /// Refuses an action whose version cannot share its archived content with this key.
+    pub(crate) fn check_archived(&self, place: (BucketId, &str)) -> Result<(), String> {
         let (Self::PutBack(past) | Self::Copy(past)) = self else { return Ok(()) };
-        let advice = match TrashKey::of_entry(&past.source.row) {
-            _ if past.record.body.archived.is_none() => return Ok(()),
-            Some(entry) if entry.bucket == bucket && entry.key == key => return Ok(()),
-            Some(_) => {
-                "restore it to its own bucket and key, whose name must be free if it was deleted, and copy it with an S3 client"
-            }
-            None => "copy it with an S3 client",
-        };
-        Err(format!(
-            "its version {} is archived, and cannot have a second place; {advice}",
-            past.record.head.version
-        ))
+        past.check_archived(place)
     }
 
     /// Returns whether the action gives others than the owners access that none of these versions gives them.
@@ -189,14 +199,32 @@ impl Trash<'_> {
         entry: &Object,
         sender: &TaskSender,
     ) -> Result<(), UpdateError<String>> {
-        let past = PastVersion { record: entry.record.clone(), source: entry.clone() };
+        let mut past = PastVersion { record: entry.record.clone(), source: entry.clone() };
+        // Only the rows of one key share archived files. Under another key, the version is archived again.
+        let mut retrieved = match past.check_archived((bucket.record.id, key.as_str())) {
+            Ok(()) => RetrievedParts::default(),
+            Err(_) => {
+                past.record.body.archived = None;
+                self.retrieve(&entry.record).await?
+            }
+        };
         let action = match bucket.record.versioning().map_err(Error::from)? {
             Versioning::Never => RestoreAction::PutBack(past),
             Versioning::Enabled | Versioning::Suspended => RestoreAction::Copy(past),
         };
-        match self.undo_as(sender, (bucket, key), &action, None).await? {
+        match self.undo_as(sender, (bucket, key), (&action, &mut retrieved.blobs), None).await? {
             true => Ok(()),
-            false => Err(UpdateError::Refused("the file has changed meanwhile".to_owned())),
+            false => Err(UpdateError::Refused(HAS_CHANGED.to_owned())),
+        }
+    }
+
+    /// Copies the content of an archived version to the volumes.
+    async fn retrieve(self, version: &records::Object) -> Result<RetrievedParts, UpdateError<String>> {
+        match Box::pin(self.store.archive_queue().retrieve(version, &Unthrottled)).await {
+            Err(Error::Damaged { .. }) => {
+                Err(UpdateError::Refused("its archived content is damaged".to_owned()))
+            }
+            retrieved => retrieved?.ok_or_else(|| UpdateError::Refused(HAS_CHANGED.to_owned())),
         }
     }
 
@@ -239,14 +267,14 @@ impl Trash<'_> {
         action: &RestoreAction,
         started: Option<RestoreStart>,
     ) -> Result<bool, UpdateError<String>> {
-        self.undo_as(&TaskSender::root(), (bucket, key), action, started).await
+        self.undo_as(&TaskSender::root(), (bucket, key), (action, &mut StagedBlobs::default()), started).await
     }
 
     async fn undo_as(
         self,
         sender: &TaskSender,
         (bucket, key): (&Bucket, &ObjectKey),
-        action: &RestoreAction,
+        (action, blobs): (&RestoreAction, &mut StagedBlobs),
         started: Option<RestoreStart>,
     ) -> Result<bool, UpdateError<String>> {
         action.check_archived((bucket.record.id, key.as_str())).map_err(UpdateError::Refused)?;
@@ -257,10 +285,7 @@ impl Trash<'_> {
             false => self.plan_undo(change, action, started).await,
         };
         let key = self.store.objects().versioned_key(bucket, key).await?;
-        self.store
-            .objects()
-            .change(key, Cause::Restore(&action.origin(sender)), &mut StagedBlobs::default(), &mut (), plan)
-            .await
+        self.store.objects().change(key, Cause::Restore(&action.origin(sender)), blobs, &mut (), plan).await
     }
 
     /// Returns an action without the public grants that the bucket blocks now.
@@ -399,7 +424,10 @@ impl Trash<'_> {
                 PendingObject { parts, inline, ..PendingObject::without_content(object) }
             })
         } else {
-            objects.sharing_content(&source.record, object).await?
+            // The caller has retrieved the content of an archived source.
+            let mut on_volumes = source.record.clone();
+            on_volumes.body.archived = None;
+            objects.sharing_content(&on_volumes, object).await?
         };
         let Some(pending) = pending else { return Ok(None) };
         if !replaces {
