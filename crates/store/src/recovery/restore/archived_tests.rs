@@ -229,3 +229,60 @@ async fn the_scrub_remembers_a_damaged_version_that_becomes_current_during_its_p
         assert!(scrub.problem().is_some(), "{moves}");
     }
 }
+
+#[tokio::test]
+async fn a_start_without_the_archive_forgets_no_damage() {
+    use crate::meta::transfer::encode;
+    use crate::recovery::archive_scrub::ArchiveScrub;
+    let (fixture, _, remote) = with_archived_object().await;
+    remote.objects.lock().clear();
+    let mut scrub = ArchiveScrub::default();
+    scrub.begin(&fixture.store, true, DAY);
+    scrub.advance(&fixture.store, &Unthrottled).await.unwrap();
+    let unfinished = encode(&scrub);
+    while scrub.begin(&fixture.store, false, DAY) {
+        scrub.advance(&fixture.store, &Unthrottled).await.unwrap();
+    }
+    let without_archive = fixture.reopen();
+    for saved in [unfinished, encode(&scrub)] {
+        let mut resumed = ArchiveScrub::resume(&without_archive.store, &saved);
+        assert!(resumed.begin(&without_archive.store, false, DAY));
+        resumed.advance(&without_archive.store, &Unthrottled).await.unwrap();
+        assert!(resumed.problem().is_some());
+    }
+}
+
+#[tokio::test]
+async fn an_archived_version_returns_under_another_key_with_files_of_its_own() {
+    let (fixture, bucket, remote) = with_archived_object().await;
+    let (trash, files) = (fixture.store.trash(), remote.objects.lock().len());
+    fixture.delete(&bucket, "key").await;
+    fixture.put(&bucket, "renamed", b"new").await;
+    let entries = trash.list(bucket.record.id, "", None, 1).await.unwrap();
+    let sender = crate::store::file_tasks::TaskSender::root();
+    trash.put_back_as(&bucket, &name("renamed"), &entries[0].version, &sender).await.unwrap();
+    settle(&fixture).await;
+    assert_eq!((remote.objects.lock().len(), fixture.files().len()), (2 * files, 0));
+    empty_trash(&fixture, &bucket).await;
+    let archive = fixture.store.archive_queue();
+    for (row, task) in archive.discards(None, 100).await.unwrap() {
+        assert!(archive.discard(&row, &task, task.record.at).await.unwrap());
+    }
+    assert_eq!(remote.objects.lock().len(), files);
+    assert!(fixture.get(&bucket, "renamed").await.unwrap() == body(1, LARGE));
+}
+
+#[tokio::test]
+async fn a_batch_with_a_conflict_expires_entry_by_entry() {
+    let (fixture, bucket, _) = with_archived_object().await;
+    let (archived, trash) = (moment(&fixture).await, fixture.store.trash());
+    fixture.put(&bucket, "other", b"content").await;
+    for key in ["key", "other"] {
+        fixture.delete(&bucket, key).await;
+    }
+    let due = trash.list(bucket.record.id, "", None, 100).await.unwrap();
+    restore(&fixture, archived).await;
+    trash.delete_entries(&due, None).await.unwrap_err();
+    assert_eq!(trash.expire_singly(&due).await.unwrap().entries, 2);
+    assert!(!is_released(&fixture).await);
+}

@@ -25,6 +25,8 @@ pub(super) const BATCH: usize = 500;
 /// Number of parts from which a transaction takes no further entry.
 const PARTS_PER_COMMIT: usize = 2000;
 
+const HAS_CHANGED: &str = "the trash has changed meanwhile; try again";
+
 /// Returns whether an entry has a lock in force that a failback has removed from the bucket, because the other site never got it.
 pub(super) fn is_locked(TrashEntry { name, version }: &TrashEntry, now: Timestamp) -> bool {
     name.id.has(TrashFlags::COMPARED) && version.record.body.is_locked(now, false)
@@ -57,9 +59,27 @@ impl Trash<'_> {
         };
         let due = self.due_entries(id, keep, surplus).await?;
         let horizon = due.last().map(|entry| entry.name.id.at);
-        let deleted = self.delete_entries(&due, horizon).await?;
+        let deleted = match self.try_delete_entries(&due, horizon).await? {
+            Some(deleted) => deleted,
+            None => self.expire_singly(&due).await?,
+        };
         self.store.audit().audit_emptying("ExpireTrash", name, deleted);
         Ok(deleted)
+    }
+
+    /// Deletes each entry in a commit of its own, so that one whose key keeps changing holds up no other. Fails if none is deleted.
+    pub(crate) async fn expire_singly(self, due: &[TrashEntry]) -> Result<TrashSize, Error> {
+        let (mut deleted, mut has_conflict) = (TrashSize::default(), false);
+        for TrashEntry { name, .. } in due {
+            let Some(entry) = self.entry(name).await? else { continue };
+            match self.try_delete_entries(&[entry], Some(name.id.at)).await? {
+                Some(one) => {
+                    (deleted.entries, deleted.bytes) = (deleted.entries + 1, deleted.bytes + one.bytes)
+                }
+                None => has_conflict = true,
+            }
+        }
+        if has_conflict && deleted.entries == 0 { Err(Error::unavailable(HAS_CHANGED)) } else { Ok(deleted) }
     }
 
     /// Returns a batch of the oldest entries that have expired, or that make up a surplus of bytes.
@@ -99,7 +119,7 @@ impl Trash<'_> {
         horizon: Option<Timestamp>,
     ) -> Result<TrashSize, Error> {
         let deleted = self.try_delete_entries(entries, horizon).await?;
-        deleted.ok_or_else(|| Error::unavailable("the trash has changed meanwhile; try again"))
+        deleted.ok_or_else(|| Error::unavailable(HAS_CHANGED))
     }
 
     /// The same. Returns `None` if one of them has changed meanwhile.
