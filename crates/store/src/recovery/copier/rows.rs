@@ -1,5 +1,7 @@
 //! Writes the rows of another deployment into new metadata as they are. They get new revisions, and events get new keys.
 
+use std::collections::HashSet;
+
 use crate::meta::ParsedKey;
 use crate::meta::Transaction;
 use crate::meta::UsageDelta;
@@ -68,12 +70,18 @@ impl RowWriter<'_> {
         }
     }
 
-    /// Adds events to the ends of their queues.
-    pub(in crate::recovery) async fn append_events(self, events: &[DetailedEvent]) -> Result<(), Error> {
-        for some in events.chunks(EVENTS_OF_COMMIT) {
-            let mut transaction = Transaction::new();
-            some.iter().for_each(|event| transaction.add_detailed_event(event));
+    /// Adds events to the ends of their queues. The events of a commit share a sequencer, so those of one key get separate commits.
+    pub(in crate::recovery) async fn append_events(self, mut events: &[DetailedEvent]) -> Result<(), Error> {
+        while !events.is_empty() {
+            let (mut transaction, mut keys) = (Transaction::new(), HashSet::new());
+            for detailed @ DetailedEvent { event, .. } in events.iter().take(EVENTS_OF_COMMIT) {
+                if !keys.insert((&event.receiver, &event.bucket, &event.key)) {
+                    break;
+                }
+                transaction.add_detailed_event(detailed);
+            }
             self.store.try_commit(transaction).await?;
+            events = &events[keys.len()..];
         }
         Ok(())
     }
@@ -89,3 +97,7 @@ impl RowWriter<'_> {
         }
     }
 }
+
+#[cfg(test)]
+#[path = "rows_tests.rs"]
+mod tests;
