@@ -18,6 +18,8 @@ pub struct LeaseHolder {
     shard: Option<Shard>,
     /// Time of the last renewal. `None` while this server does not have the lease.
     renewed: Option<Instant>,
+    /// `true` from a request for the lease until its answer. One that was cancelled may have acquired it.
+    is_asking: bool,
 }
 
 impl Store {
@@ -25,8 +27,13 @@ impl Store {
     /// because no other server can do it.
     #[doc(hidden)]
     pub fn lease(self: &Arc<Self>, name: &str) -> Option<LeaseHolder> {
-        let holder =
-            || LeaseHolder { store: Arc::clone(self), name: name.to_owned(), shard: None, renewed: None };
+        let holder = || LeaseHolder {
+            store: Arc::clone(self),
+            name: name.to_owned(),
+            shard: None,
+            renewed: None,
+            is_asking: false,
+        };
         self.is_shared().then(holder)
     }
 
@@ -55,7 +62,10 @@ impl LeaseHolder {
         }
         let began = timer::now();
         // After an error, the lease may be lost.
-        let outcome = self.renew().await.inspect_err(|_| self.renewed = None)?;
+        self.is_asking = true;
+        let outcome = self.renew().await;
+        self.is_asking = false;
+        let outcome = outcome.inspect_err(|_| self.renewed = None)?;
         let was_held = self.is_held();
         self.renewed = (outcome != LeaseOutcome::Taken).then_some(began);
         Ok(match outcome {
@@ -75,7 +85,7 @@ impl LeaseHolder {
 
     /// Gives up the lease, so that another server continues at once.
     pub async fn release(&mut self) {
-        if self.renewed.take().is_none() {
+        if self.renewed.take().is_none() && !self.is_asking {
             return;
         }
         let released = match self.shard {
