@@ -123,7 +123,8 @@ pub use banner::StartupBanner;
 pub use error::Error;
 pub(crate) use live_settings::LiveSettings;
 pub(crate) use recovery::give_up_master_key;
-pub(crate) use recovery::restore_backup;
+#[doc(hidden)]
+pub use recovery::restore_backup;
 #[doc(hidden)]
 pub use recovery::rotate_deployment_key;
 pub(crate) use storage::check_exists;

@@ -47,7 +47,8 @@ const ROTATED_SINCE: &str = "The key of the deployment was rotated after this ba
                              has leaked, run `holdall deployment-key rotate` before the start.";
 
 /// The result of the restore of a whole backup.
-pub(crate) struct RestoredBackup {
+#[doc(hidden)]
+pub struct RestoredBackup {
     pub(crate) summary: BackupSummary,
     /// Things that the operator must do or know, one sentence each.
     pub(crate) notes: Vec<String>,
@@ -100,7 +101,11 @@ pub(super) fn check_place_in_history(store: &Store) {
 }
 
 /// Restores a backup into the new volumes or engines of these settings. Blocks the thread.
-pub(crate) fn restore_backup(
+///
+/// # Errors
+/// The backup cannot be read, or the storage has been used or cannot be written.
+#[doc(hidden)]
+pub fn restore_backup(
     config: &Config,
     target: &BackupTarget,
     id: Option<&str>,
@@ -219,7 +224,8 @@ fn check_no_generated_root(files: &CredentialFiles) -> Result<(), Error> {
 fn check_stopped(store: &Store) -> Result<(), Error> {
     match runtime()?.block_on(store.engines().servers())?.iter().any(|server| server.is_running) {
         true => Err(Error::Other(
-            "a server is running, and still has the master key. Stop all servers first".to_owned(),
+            "a server is running, and still has the master key. Stop all servers first, and wait 15 seconds"
+                .to_owned(),
         )),
         false => Ok(()),
     }

@@ -75,6 +75,10 @@ impl Cable {
         self.state.lock().is_cut = false;
     }
 
+    pub fn is_connected(&self) -> bool {
+        !self.state.lock().is_cut
+    }
+
     /// Ends all connections.
     pub fn disconnect(&self) {
         for connection in self.state.lock().connections.drain(..) {

@@ -28,6 +28,10 @@ use crate::world::json_of;
 use crate::world::require;
 use crate::world::success;
 
+/// Flags of an entry of the trash: a standby has written it, and a comparison has.
+const PROVISIONAL: u8 = 0x80;
+const COMPARED: u8 = 0x40;
+
 struct NoProgress;
 
 impl check::ProgressReporter for NoProgress {
@@ -104,15 +108,26 @@ impl World<'_> {
         if bucket.was_emptied && self.model.has_taken_over {
             return Ok(());
         }
-        // The manual marks the ids of entries that a comparison has written.
-        let is_compared = |entry: &Value| entry["id"].as_str().unwrap().as_bytes()[16] >= b'c';
         let (own, copied) = (entries(primary)?, entries(standby)?);
-        let missing = Vec::from_iter(
-            own.iter().filter(|entry| !copied.contains(entry) && !is_compared(entry)).map(Value::to_string),
-        );
-        let extra =
-            copied.iter().filter(|entry| !own.contains(entry) && !bucket.was_emptied && !is_compared(entry));
-        let extra = Vec::from_iter(extra.map(Value::to_string));
+        let local = if self.model.had_slow_clock { PROVISIONAL } else { COMPARED };
+        // For a change that a site had missed when it joined, a comparison has written an entry with the same version.
+        let only_in = |one: &[Value], other: &[Value]| {
+            let stands_in = |compared: &Value, entry: &Value| {
+                has_flag(compared, COMPARED)
+                    && ["key", "etag", "modified"].iter().all(|it| compared[it] == entry[it])
+            };
+            let is_matched = |entry: &Value| {
+                other.contains(entry)
+                    || self.model.has_taken_over && other.iter().any(|it| stands_in(it, entry))
+            };
+            Vec::from_iter(
+                one.iter()
+                    .filter(|entry| !has_flag(entry, local) && !is_matched(entry))
+                    .map(Value::to_string),
+            )
+        };
+        let (missing, extra) =
+            (only_in(&own, &copied), if bucket.was_emptied { Vec::new() } else { only_in(&copied, &own) });
         ensure(missing.is_empty() && extra.is_empty(), || {
             format!(
                 "on the standby, the trash of {} lacks [{}], and has [{}] too",
@@ -128,9 +143,11 @@ impl World<'_> {
         self.cables().for_each(Cable::cut);
         for site in self.sites.iter_mut().filter(|site| site.database.is_none()) {
             site.stop();
-            let mut config = holdall::config::Config::defaults(&holdall::sys::machine::Machine::observe());
-            config.storage = site.config.storage.clone();
-            let report = check::run(&config, check::Options { deep: true, examples_max: 3 }, &NoProgress);
+            let report = check::run(
+                &site.released_config(),
+                check::Options { deep: true, examples_max: 3 },
+                &NoProgress,
+            );
             let mut findings = report.map_err(|error| error.to_string())?.findings;
             // The sweep deletes the files of interrupted writes a day later.
             findings.retain(|finding| finding.kind != check::FindingKind::Orphan);
@@ -174,8 +191,10 @@ impl World<'_> {
             ensure(parts.is_empty(), || format!("the {role} keeps the parts {parts:?}"))?;
         }
         let archived = Vec::from_iter(self.archive.iter().flat_map(|archive| keys(&archive.server, "cold")));
-        // A promotion without a handover leaves the files of deletions that waited.
-        ensure(archived.is_empty() || self.model.has_taken_over, || format!("the archive keeps {archived:?}"))
+        // A promotion without a handover leaves the files of deletions that waited, and a restore those of later moves.
+        ensure(archived.is_empty() || self.model.has_taken_over || self.model.was_restored, || {
+            format!("the archive keeps {archived:?}")
+        })
     }
 
     /// Checks that each link that was ever created leads to its file, or has ended.
@@ -289,7 +308,7 @@ impl World<'_> {
     }
 
     /// Checks that each change has its event, and that the sequencers of a key are in the order of its changes.
-    fn check_events(&self) -> Result<(), String> {
+    pub fn check_events(&self) -> Result<(), String> {
         for ((bucket, key), requests) in &self.model.notified {
             let sequencer = |request: &String| {
                 self.receiver
@@ -303,6 +322,11 @@ impl World<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns whether an entry of the trash has a flag. The last byte of its id has these.
+fn has_flag(entry: &Value, flag: u8) -> bool {
+    hex::decode(entry["id"].as_str().unwrap()).unwrap().last().is_some_and(|flags| flags & flag != 0)
 }
 
 fn check_documents(site: &Site, bucket: &Bucket) -> Result<(), String> {

@@ -5,6 +5,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use serde_json::Value;
 use serde_json::json;
 
+use crate::harness::client::Client;
 use crate::harness::raw::Reply;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
@@ -145,16 +146,20 @@ impl World<'_> {
         Ok(true)
     }
 
-    /// Restores a file from the bin of a team folder. Returns `false` if no member can do that.
-    pub fn restore_from_bin(&self, bucket: &Bucket, key: &str) -> Played {
-        let may_restore = |key: &&Credential| {
+    /// Returns the console's client of a member who may change all files of a team folder.
+    pub fn member_of(&self, bucket: &Bucket) -> Option<Client> {
+        let may_change = |key: &&Credential| {
             key.validity == Validity::Active
                 && key.user == USERS[1]
                 && bucket.access_of(key.user) == Access::Change
         };
-        let Some(member) = self.model.credentials.iter().rfind(may_restore) else { return Ok(false) };
-        let console =
-            self.client_of(&self.sites[0], member).at(self.sites[0].running().console_address.unwrap());
+        let member = self.model.credentials.iter().rfind(may_change)?;
+        Some(self.client_of(&self.sites[0], member).at(self.sites[0].running().console_address.unwrap()))
+    }
+
+    /// Restores a file from the bin of a team folder. Returns `false` if no member can do that.
+    pub fn restore_from_bin(&self, bucket: &Bucket, key: &str) -> Played {
+        let Some(console) = self.member_of(bucket) else { return Ok(false) };
         let restore = json!({ "bucket": bucket.name, "keys": [key] });
         let task =
             json_of(&success(self.repeat(|| call(&console, "POST", "/-/api/files/restore", &restore)))?);

@@ -5,13 +5,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use serde_json::Value;
-use serde_json::json;
 
 use crate::cable::Cable;
 use crate::clients::put;
+use crate::model::Bucket;
+use crate::model::EXPIRING;
 use crate::model::Object;
 use crate::model::Piece;
-use crate::site::Site;
 use crate::site::files_below;
 use crate::step::Link;
 use crate::step::Sender;
@@ -20,6 +20,13 @@ use crate::world::Played;
 use crate::world::World;
 use crate::world::ensure;
 use crate::world::require;
+
+/// The way in which a command is interrupted. A killed server runs on for a while, so it must not write to a folder of backups.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Stop {
+    Restart,
+    Kill,
+}
 
 impl World<'_> {
     /// Starts a site again on the disks of one moment. The old process runs on for a while, so it is cut off first.
@@ -50,6 +57,25 @@ impl World<'_> {
         self.send(|root| put(root, &path, piece, &[]))?;
         self.set_object(slot, key, piece);
         Ok(true)
+    }
+
+    /// Stops a site in the middle of a command, if an earlier step has asked for that. Returns whether it has.
+    pub fn interrupt(&mut self, site: usize, stop: Stop) -> bool {
+        let Some(millis) = self.interruption.take() else { return false };
+        std::thread::sleep(Duration::from_millis(millis));
+        if stop == Stop::Restart || self.sites[site].database.is_some() {
+            self.sites[site].restart();
+            return true;
+        }
+        let connected = Vec::from_iter(self.cables().map(Cable::is_connected));
+        self.cables().for_each(Cable::cut);
+        self.sites[site].copy_disks();
+        self.sites[site].start_on_copy();
+        self.cables()
+            .zip(connected)
+            .filter(|(_, was_connected)| *was_connected)
+            .for_each(|(cable, _)| cable.mend());
+        true
     }
 
     /// Starts the primary on disks from before a write. The standby must keep that write, and takes over.
@@ -116,12 +142,46 @@ impl World<'_> {
         self.settle().map(|()| true)
     }
 
-    pub fn lose_volume(&mut self, site: usize) -> bool {
-        let site = self
-            .sites
-            .get_mut(site)
-            .filter(|site| site.config.storage.volumes.len() > 1 && !site.lacks_volume);
-        site.map(Site::lose_volume).is_some()
+    /// Runs the sites with a wrong clock for some seconds, and corrects it. Nothing may expire. A PUT meanwhile gets the wrong date.
+    pub fn set_clock_wrong(
+        &mut self,
+        days: i64,
+        restarts: bool,
+        (slot, key, piece): (usize, &'static str, Piece),
+    ) -> Played {
+        // A database has a clock of its own.
+        if self.sites.iter().any(|site| site.database.is_some()) {
+            return Ok(false);
+        }
+        if restarts {
+            self.sites[0].stop();
+        }
+        self.time.set_wrong(days);
+        if restarts {
+            self.sites[0].resume();
+        }
+        (0..8).for_each(|_| self.time.pass(Duration::from_secs(8)));
+        // The model knows neither when such an object expires, nor its place in a restore to a time. A replication target refuses
+        // version ids from the future.
+        let is_simple = |bucket: &Bucket| !bucket.settings.has_trash && (days < 0 || bucket.copy.is_none());
+        if !key.starts_with(EXPIRING) && self.model.buckets[slot].as_ref().is_some_and(is_simple) {
+            self.write(slot, Sender::Root, Write::Put(key, piece))?;
+        }
+        self.pass_seconds();
+        self.time.set_wrong(0);
+        self.pass_seconds();
+        if days < 0 {
+            // Waiting events seem old from now on, and only the hold keeps them.
+            self.mend(Link::Receiver);
+            self.check_events()?;
+            self.model.had_slow_clock = true;
+            (0..self.sites.len()).try_for_each(|site| self.release_holds(site))?;
+        }
+        Ok(true)
+    }
+
+    pub fn pass_seconds(&self) {
+        (0..3).for_each(|_| self.time.pass(Duration::from_secs(1)));
     }
 
     pub fn pause_job(&mut self, job: &'static str) -> Played {
@@ -154,14 +214,13 @@ impl World<'_> {
         Ok(())
     }
 
-    /// Mends all links, resumes all jobs, replaces lost volumes, and lets the scrub find damaged files.
+    /// Mends all links, resumes all jobs, completes the changes of volumes, and lets the scrub find damaged files.
     pub fn end_faults(&mut self) -> Result<(), String> {
         self.cables().for_each(Cable::mend);
         self.resume_jobs(|_| true)?;
         for site in 0..self.sites.len() {
-            if std::mem::take(&mut self.sites[site].lacks_volume) {
-                self.replace_volume(site)?;
-            }
+            self.end_absence(site)?;
+            self.end_drain(site)?;
             if std::mem::take(&mut self.sites[site].is_damaged) {
                 self.run_job(site, "scrub")?;
                 self.command(site, "POST", "jobs/repair/start", &Value::Null)?;
@@ -179,20 +238,5 @@ impl World<'_> {
         self.time.pass(Duration::from_secs(1));
         self.command(site, "POST", &format!("jobs/{job}/start"), &Value::Null)?;
         self.time.until(|| require(state()?, |now| now["last_finished"] != before["last_finished"])).map(drop)
-    }
-
-    fn replace_volume(&self, site: usize) -> Result<(), String> {
-        let path = json!(self.sites[site].config.storage.volumes.last());
-        let volumes = self.sites[site].ask("volumes")?;
-        let is_lost = |volume: &&Value| volume["path"] == path && volume["state"] != "removed";
-        let lost =
-            volumes["volumes"].as_array().unwrap().iter().find(is_lost).ok_or_else(|| volumes.to_string())?;
-        self.command(
-            site,
-            "POST",
-            &format!("volumes/{}/replace", lost["id"].as_str().unwrap()),
-            &json!({ "path": path }),
-        )
-        .map(drop)
     }
 }

@@ -11,9 +11,11 @@
 //! model (`checks`). A failed run is shortened, and printed with its seed. `scripts` has runs that no seed generates.
 //!
 //! `make simulate` runs more seeds. `HOLDALL_SIMULATOR_SEED=7 HOLDALL_SIMULATOR_RUNS=1 make simulate` repeats one run. The seed
-//! determines the steps, but not the order in which the threads of the servers run.
+//! determines the steps, but not the order in which the threads of the servers run. `HOLDALL_SIMULATOR_LOG=info` prints their log,
+//! and `HOLDALL_SIMULATOR_SHRINK=0` keeps a failed run as it is.
 
 mod activity;
+mod backups;
 mod buckets;
 mod cable;
 mod checks;
@@ -31,13 +33,16 @@ mod people;
 mod photos;
 mod plan;
 mod receiver;
+mod saves;
 mod scripts;
 #[path = "../model/shrink.rs"]
 mod shrink;
 mod site;
 mod step;
+mod threads;
 mod time;
 mod traces;
+mod volumes;
 mod world;
 
 use std::collections::BTreeMap;
@@ -47,6 +52,10 @@ use std::time::Duration;
 use std::time::Instant;
 
 use holdall_core::sys::timer::TestClock;
+use tracing_subscriber::Layer as _;
+use tracing_subscriber::filter::Targets;
+use tracing_subscriber::layer::SubscriberExt as _;
+use tracing_subscriber::util::SubscriberInitExt as _;
 
 use plan::Feature;
 use plan::Plan;
@@ -65,6 +74,7 @@ type Tally = BTreeMap<String, (usize, Duration)>;
 fn play(world: &mut World<'_>, steps: &[Step], tally: &mut Tally) -> Result<(), RunFailure> {
     for (at, step) in steps.iter().enumerate() {
         let begun = Instant::now();
+        tracing::warn!(at, ?step);
         if world.play(step).map_err(|message| RunFailure { at, message })? {
             let (count, time) = tally.entry(step.name()).or_default();
             (*count, *time) = (*count + 1, *time + begun.elapsed());
@@ -80,6 +90,7 @@ fn run(
     steps: &[Step],
     tally: &mut Tally,
 ) -> Result<(), RunFailure> {
+    time.set_wrong(0);
     let mut world = World::start(time, features).map_err(|message| RunFailure { at: 0, message })?;
     play(&mut world, steps, tally)?;
     let checked = world.check_disks().and_then(|()| world.check_nothing_is_left());
@@ -91,12 +102,15 @@ fn report(time: &Time, plan: &Plan, failure: &RunFailure) -> String {
     let first =
         format!("seed {}, step {}: {}\n  with {:?}", plan.seed, failure.at, failure.message, plan.features);
     if setting("HOLDALL_SIMULATOR_SHRINK") == Some(0) {
-        return first;
+        return format!("{first}\nafter these steps:\n{}", listed(&plan.steps[..=failure.at]));
     }
     let (steps, message) =
         shrink::shrink(&plan.steps, failure, |steps| run(time, &plan.features, steps, &mut Tally::new()));
-    let lines: String = steps.iter().map(|step| format!("  {step:?}\n")).collect();
-    format!("{first}\nshortened to {} steps:\n{lines}with the result: {message}", steps.len())
+    format!("{first}\nshortened to {} steps:\n{}with the result: {message}", steps.len(), listed(&steps))
+}
+
+fn listed(steps: &[Step]) -> String {
+    steps.iter().map(|step| format!("  {step:?}\n")).collect()
 }
 
 fn setting(name: &str) -> Option<u64> {
@@ -119,6 +133,11 @@ fn print_coverage(tally: &Tally, plans: &[Plan]) {
 
 fn simulate(seeds: Range<u64>, length: u64) {
     let Some(clock) = TestClock::take() else { return };
+    if let Ok(filter) = std::env::var("HOLDALL_SIMULATOR_LOG") {
+        let lines =
+            tracing_subscriber::fmt::layer().with_filter(filter.parse::<Targets>().expect("a filter"));
+        tracing_subscriber::registry().with(lines).init();
+    }
     let (time, plans) =
         (Time::new(clock), Vec::from_iter(seeds.map(|seed| Plan::of_seed(seed, length as usize))));
     let (mut tally, mut failed) = (Tally::new(), Vec::new());

@@ -78,6 +78,8 @@ pub struct Bucket {
     pub copy: Option<String>,
     /// Key and id of the version that the last write has added, and the objects without it.
     pub last_version: Option<(&'static str, String, Objects)>,
+    /// The content that each file had before its last change, if that was a save.
+    pub earlier: Objects,
     /// `true` once its trash was emptied.
     pub was_emptied: bool,
     /// Times in RFC 3339 with the objects that the bucket had then, oldest first.
@@ -138,6 +140,10 @@ pub struct Model {
     pub has_deleted_version: bool,
     /// `true` after a promotion without a handover. Each site then empties its earlier trash itself.
     pub has_taken_over: bool,
+    /// `true` once the clock was behind. Only a comparison removes the provisional entries that a standby has written meanwhile.
+    pub had_slow_clock: bool,
+    /// `true` once the deployment was restored from a backup.
+    pub was_restored: bool,
     /// Number of lines of `chores.txt` that were played in the present round.
     pub chores_done: usize,
     pub chores_round: usize,
@@ -178,6 +184,7 @@ impl Bucket {
             documents: BTreeMap::new(),
             copy: None,
             last_version: None,
+            earlier: Objects::new(),
             was_emptied: false,
             history: Vec::new(),
         }
@@ -248,6 +255,7 @@ impl Model {
             link.suspended = key.filter(|_| link.key.is_none());
         }
         bucket.last_version = None;
+        bucket.earlier.retain(|key, _| bucket.objects.get(key) == objects.get(key));
         std::mem::replace(&mut bucket.objects, objects)
     }
 

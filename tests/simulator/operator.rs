@@ -1,4 +1,4 @@
-//! The steps of an operator: restores, backups, the second site, migrations, and mistakes.
+//! The steps of an operator: restores from the trash, the second site, migrations, and mistakes.
 
 use std::time::Duration;
 
@@ -7,6 +7,7 @@ use serde_json::Value;
 use serde_json::json;
 
 use crate::database::Database;
+use crate::faults::Stop;
 use crate::model::Bucket;
 use crate::model::BucketKind;
 use crate::model::EXPIRING;
@@ -32,7 +33,7 @@ impl World<'_> {
     }
 
     /// Returns whether the clock can still jump for the lifecycle rule of a restored bucket.
-    fn can_expire(&self, bucket: &Bucket) -> bool {
+    pub fn can_expire(&self, bucket: &Bucket) -> bool {
         !bucket.settings.expires || self.model.jumps < JUMPS_MAX
     }
 
@@ -48,6 +49,7 @@ impl World<'_> {
         // A restore ends some links, and the manual does not say exactly which.
         while self.revoke_link(slot)? {}
         let restore = self.command(0, "POST", &path, &json!({ "to": time }))?;
+        self.model.buckets[slot].as_mut().unwrap().earlier.clear();
         self.model.replace_objects(slot, objects, None);
         self.finish_restore(slot, &restore).map(|()| true)
     }
@@ -125,70 +127,16 @@ impl World<'_> {
         else {
             return Ok(false);
         };
-        (bucket.history, bucket.was_emptied) = (Vec::new(), true);
+        (bucket.history, bucket.earlier, bucket.was_emptied) = (Vec::new(), Objects::new(), true);
         let entries = format!("buckets/{}/trash/entries", bucket.name);
         self.command(0, "DELETE", &entries, &Value::Null)?;
         self.note_state(slot);
         Ok(true)
     }
 
-    pub fn back_up(&mut self) -> Played {
-        let (plan, location) = self.add_backup_plan()?;
-        self.hide_backups(&location)?;
-        // With `force`, the archive releases its content, so that it is empty at the end of the run.
-        self.command(0, "DELETE", &format!("backups/{plan}?force=true"), &Value::Null)?;
-        self.model.backup = Some((location, self.model.buckets.clone()));
-        Ok(true)
-    }
-
-    /// Hides the backups in a target until the status reports that.
-    fn hide_backups(&mut self, location: &str) -> Result<(), String> {
-        let [manifests, hidden] = ["backups", "hidden"].map(|name| std::path::Path::new(location).join(name));
-        std::fs::rename(&manifests, &hidden).unwrap();
-        self.command(0, "POST", "jobs/backup/start", &Value::Null)?;
-        let is_reported = |status: &Value| status["reasons"].to_string().contains("has no backup any more");
-        let reported = self.time.until(|| require(self.sites[0].ask("status")?, is_reported));
-        std::fs::rename(hidden, manifests).unwrap();
-        reported.map(drop)
-    }
-
-    /// Adds a backup plan and waits for its first backup. Returns its id and its location.
-    pub fn add_backup_plan(&mut self) -> Result<(String, String), String> {
-        let name = self.new_name("backup");
-        let location = self.backups.path().join(name).display().to_string();
-        self.mend(Link::Archive);
-        let plan = self.command(
-            0,
-            "POST",
-            "backups",
-            &json!({ "target": { "location": location }, "include_archived": true }),
-        )?;
-        let is_done = |listed: &Value| listed["id"] == plan["id"] && !listed["last"].is_null();
-        let has_ended = |list: &Value| list["plans"].as_array().unwrap().iter().any(is_done);
-        self.time.until(|| require(self.sites[0].ask("backups")?, has_ended))?;
-        Ok((plan["id"].as_str().unwrap().to_owned(), location))
-    }
-
-    /// Restores a deleted bucket from the last backup.
-    pub fn restore_backup(&mut self, slot: usize) -> Played {
-        let (None, Some((location, buckets))) = (&self.model.buckets[slot], &self.model.backup) else {
-            return Ok(false);
-        };
-        let Some(bucket) =
-            buckets[slot].as_ref().filter(|bucket| self.can_expire(bucket)).map(Bucket::restored)
-        else {
-            return Ok(false);
-        };
-        let request = json!({ "target": { "location": location }, "bucket": bucket.name });
-        // A restore waits for the deletion of earlier copies of its parts.
-        self.resume_jobs(|job| job == "reclaim")?;
-        let restore = self.command(0, "POST", "backup-restores", &request)?;
-        (self.model.names[slot], self.model.buckets[slot]) = (Some(bucket.name.clone()), Some(bucket));
-        self.finish_restore(slot, &restore).map(|()| true)
-    }
-
-    fn finish_restore(&mut self, slot: usize, restore: &Value) -> Result<(), String> {
+    pub fn finish_restore(&mut self, slot: usize, restore: &Value) -> Result<(), String> {
         let path = format!("restores/{}", restore["id"].as_str().unwrap());
+        self.interrupt(0, Stop::Kill);
         let ended =
             self.time.until(|| require(self.sites[0].ask(&path)?, |restore| !restore["ended"].is_null()))?;
         require(ended, |restore| restore["error"].is_null() && restore["counts"]["failed"] == 0)?;
@@ -235,7 +183,12 @@ impl World<'_> {
 
     pub fn rotate_key(&mut self) -> Played {
         self.sites[0].stop();
-        let rotated = holdall::server::rotate_deployment_key(&self.sites[0].config, false);
+        // In shared mode, a lease that was being acquired at the stop must expire first.
+        let rotate = || holdall::server::rotate_deployment_key(&self.sites[0].config, false);
+        let rotated = rotate().or_else(|_| {
+            self.time.pass(Duration::from_secs(15));
+            rotate()
+        });
         self.sites[0].resume();
         rotated.map_err(|error| error.to_string())?;
         self.model.end_credentials(|credential| credential.session.is_some());
@@ -254,8 +207,17 @@ impl World<'_> {
             return Ok(false);
         }
         self.command(0, "DELETE", "site/standby", &Value::Null)?;
+        self.discard_standby().map(|()| true)
+    }
+
+    /// Deletes the second site. If it was the primary, it must deliver its events first.
+    pub fn discard_standby(&mut self) -> Result<(), String> {
+        if self.sites.len() > 1 {
+            self.mend(Link::Receiver);
+            self.check_events()?;
+        }
         self.sites.truncate(1);
-        Ok(true)
+        Ok(())
     }
 
     /// Promotes the standby while the primary runs, and makes that the standby.
@@ -270,7 +232,11 @@ impl World<'_> {
         require(self.command(1, "POST", "site/promote", &Value::Null)?, |reply| {
             reply["missed_seconds"].is_null()
         })?;
-        self.time.until(|| require(standby.ask("site")?, |site| site["role"] == "primary"))?;
+        if self.interruption.is_some() {
+            self.time.pass(Duration::from_secs(1));
+            self.interrupt(self.model.jumps % 2, Stop::Restart);
+        }
+        self.time.until(|| require(self.sites[1].ask("site")?, |site| site["role"] == "primary"))?;
         self.swap_sites().map(|()| true)
     }
 
@@ -318,13 +284,29 @@ impl World<'_> {
         self.command(0, "PUT", "site/standby", &json!({ "url": self.sites[1].cable.url() })).map(drop)
     }
 
-    /// Moves the primary to shared engines while it runs, and starts it on them.
+    /// Moves the primary from shared engines to a volume while it runs, and starts it on that.
+    fn migrate_to_volumes(&mut self) -> Played {
+        let site = &mut self.sites[0];
+        let volume = site.new_volume();
+        holdall::server::migrate_to_volumes(&site.released_config(), vec![volume.clone()])
+            .map_err(|error| error.to_string())?;
+        site.stop();
+        (site.config.storage.engines, site.config.storage.volumes) = (Default::default(), vec![volume]);
+        site.database = None;
+        site.resume();
+        Ok(true)
+    }
+
+    /// Moves the primary to shared engines while it runs, or back, and starts it on the copy.
     pub fn migrate(&mut self) -> Played {
         if self.sites[0].database.is_some() {
-            return Ok(false);
+            return self.migrate_to_volumes();
         }
         let database = Database::create(self.time);
         self.command(0, "POST", "migration", &database.document())?;
+        if self.interrupt(0, Stop::Restart) {
+            self.command(0, "POST", "migration", &database.document())?;
+        }
         self.time.until(|| {
             require(self.sites[0].ask("jobs/migrate")?, |job| {
                 job["state"] == "idle" && !job["last_finished"].is_null()

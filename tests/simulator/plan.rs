@@ -1,6 +1,7 @@
 //! Derives the features and the steps of a run from its seed.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use holdall_core::sys::entropy::Entropy as _;
 use holdall_core::sys::entropy::SeededEntropy;
@@ -14,7 +15,9 @@ use crate::model::KEYS;
 use crate::model::Piece;
 use crate::model::SLOTS;
 use crate::model::USERS;
+use crate::step::Absence;
 use crate::step::Link;
+use crate::step::Program;
 use crate::step::Sender;
 use crate::step::Step;
 use crate::step::UserChange;
@@ -25,6 +28,9 @@ const LENGTHS: [usize; 3] = [10, 3000, 70_000];
 
 /// Number of steps between two passes of the job `pack`. By itself, it waits for more content than a run has.
 const PACK_EVERY: usize = 6;
+
+/// The numbers of the steps of operators and of the faults. A run with a bad day has more of them.
+const TROUBLE: Range<usize> = 800..1028;
 
 const JOBS: [&str; 9] =
     ["archive", "events", "lifecycle", "reclaim", "repair", "replication", "site", "sweep", "trash"];
@@ -40,7 +46,7 @@ macro_rules! features {
 
 features! {
     Archive Backups Chores CutLinks DiskFaults Drive Encryption Events Identities Jobs Kills Lifecycle Links Migration PostgreSql
-    Races Replication Settings Standby Teams Trash Versioning Packs
+    Races Replication Settings Standby Teams Trash Versioning Packs Volumes WrongClock BadDay
 }
 
 pub struct Plan {
@@ -65,7 +71,7 @@ impl Plan {
             // These need volumes.
             F::Packs => seed % 4 == 3 && !seed.is_multiple_of(5),
             F::Archive | F::DiskFaults if seed.is_multiple_of(5) => false,
-            F::Archive | F::DiskFaults => generator.below(3) == 0,
+            F::Archive | F::DiskFaults | F::BadDay => generator.below(2) == 0,
             _ => generator.below(3) > 0,
         };
         generator.features = FEATURES.iter().copied().filter(is_chosen).collect();
@@ -166,7 +172,12 @@ impl Generator {
     fn step(&self) -> Option<Step> {
         use Feature as F;
         let (slot, site, user, key) = (self.below(SLOTS), self.below(2), self.pick(&USERS), self.pick(&KEYS));
-        let (step, needs) = match self.below(1000) {
+        let is_bad_day = self.features.contains(&F::BadDay) && self.below(4) == 0;
+        let (step, needs) = match if is_bad_day {
+            TROUBLE.start + self.below(TROUBLE.len())
+        } else {
+            self.below(1105)
+        } {
             0..450 => (Step::Write(slot, self.sender(), self.write()), None),
             450..480 => (Step::Chores(1 + self.below(40)), Some(F::Chores)),
             480..495 => (Step::Undelete(slot, key), Some(F::Trash)),
@@ -192,7 +203,7 @@ impl Generator {
             765..768 => (Step::RevokeLink(slot), Some(F::Links)),
             768..800 => (Step::RestoreToTime(slot, self.below(12)), Some(F::Trash)),
             800..806 => (Step::EmptyTrash(slot), Some(F::Trash)),
-            806..816 => (Step::BackUp, Some(F::Backups)),
+            806..816 => (Step::BackUp(self.below(4) > 0), Some(F::Backups)),
             816..824 => (Step::RotateKey, Some(F::Encryption)),
             824..866 => (Step::RestoreBackup(slot), Some(F::Backups)),
             866..883 => (Step::AddStandby, Some(F::Standby)),
@@ -208,13 +219,30 @@ impl Generator {
             935..938 => (Step::Restart { site }, Some(F::Kills)),
             938..944 => (Step::Kill { site, during: (slot, key, self.piece()) }, Some(F::Kills)),
             944..950 => (Step::DamageFile { site, file: self.below(100) }, Some(F::DiskFaults)),
-            950..954 => (Step::LoseVolume { site }, Some(F::DiskFaults)),
+            950..954 => (Step::LoseVolume { site, absence: Absence::Permanent }, Some(F::DiskFaults)),
             954..974 => (
                 Step::Cut(self.pick(&[Link::Standby, Link::Target, Link::Receiver, Link::Archive])),
                 Some(F::CutLinks),
             ),
-            974..978 => (Step::PassSeconds, None),
-            978..983 => (Step::PassDays, None),
+            974..978 => (Step::LoseVolume { site, absence: Absence::Temporary }, Some(F::DiskFaults)),
+            978..981 => (Step::AddVolume { site }, Some(F::Volumes)),
+            981..989 => (Step::ToggleDrain { site }, Some(F::Volumes)),
+            989..994 => (Step::RestoreEverything, Some(F::Backups)),
+            994..999 => {
+                let (days, restarts) = (self.pick(&[-400, -2, 2, 400]), self.below(2) == 0);
+                (Step::WrongClock { days, restarts, during: (slot, key, self.piece()) }, Some(F::WrongClock))
+            }
+            999..1003 => (Step::PassSeconds, None),
+            1003..1006 => (Step::LoseReplica { site }, Some(F::DiskFaults)),
+            1006..1028 => {
+                (Step::InterruptCommand { millis: self.pick(&[0, 3, 10, 30, 100]) }, Some(F::Kills))
+            }
+            1028..1033 => (Step::PassDays, None),
+            1033..1073 => {
+                let program = self.pick(&[Program::Word, Program::Rsync, Program::Vim]);
+                (Step::Save(slot, key, self.piece(), program), Some(F::Drive))
+            }
+            1073..1088 => (Step::RestoreVersion(slot), Some(F::Drive)),
             _ => (Step::Settle, None),
         };
         needs.is_none_or(|feature| self.features.contains(&feature)).then_some(step)

@@ -15,6 +15,8 @@ use crate::model::BucketSettings;
 use crate::model::Grant;
 use crate::model::Piece;
 use crate::plan::Feature;
+use crate::step::Absence;
+use crate::step::Program;
 use crate::step::Sender;
 use crate::step::Step;
 use crate::step::UserChange;
@@ -45,10 +47,7 @@ const EXCUSED: [(&str, &str); 10] = [
         "DELETE restores/{id}, DELETE replication-targets/{id}",
         "the model does not know what has arrived by then",
     ),
-    (
-        "POST volumes, POST volume-labels, DELETE volumes/{id}, POST volumes/{id}/drain, POST volumes/{id}/undrain",
-        "the drills change the membership of volumes, on real disks",
-    ),
+    ("POST volume-labels", "the drills change roles and classes, on real disks"),
 ];
 
 const fn settings(kind: BucketKind) -> BucketSettings {
@@ -106,6 +105,8 @@ fn requests() -> Vec<Step> {
         Step::CreateLink(2, "folder/c.mov"),
         Step::MoveFolder(2, Sender::WebDav, 0),
         Step::MoveFolder(2, Sender::Console, 1),
+        Step::Save(2, "folder/c.mov", Piece { number: 2, length: 10 }, Program::Word),
+        Step::RestoreVersion(2),
         Step::Race(0, from, [PIECE; 3], true),
         Step::Write(0, Sender::WebDav, W::Delete(from)),
         Step::Undelete(0, from),
@@ -113,7 +114,7 @@ fn requests() -> Vec<Step> {
     steps
 }
 
-const COMMANDS: [Step; 23] = [
+const COMMANDS: [Step; 29] = [
     Step::Tune(0, true),
     Step::Chores(60),
     Step::AddStandby,
@@ -125,10 +126,14 @@ const COMMANDS: [Step; 23] = [
     Step::RotateKey,
     Step::FailOver,
     Step::ChangeUser("bob", UserChange::ApplyLeakedKeys),
-    Step::LoseVolume { site: 0 },
+    Step::ToggleDrain { site: 0 },
+    Step::ToggleDrain { site: 0 },
+    Step::ToggleDrain { site: 0 },
+    Step::LoseVolume { site: 0, absence: Absence::Permanent },
     Step::CompareReplica(1),
     Step::Chores(usize::MAX),
-    Step::BackUp,
+    Step::WrongClock { days: 400, restarts: true, during: (0, "a", PIECE) },
+    Step::BackUp(false),
     Step::RestoreToTime(0, 1),
     Step::EmptyTrash(0),
     Step::DeleteBucket(0),
@@ -136,7 +141,9 @@ const COMMANDS: [Step; 23] = [
     Step::RevokeLink(2),
     Step::Settle,
     Step::RemoveStandby,
+    Step::LoseVolume { site: 0, absence: Absence::Temporary },
     Step::Restart { site: 0 },
+    Step::RestoreEverything,
 ];
 
 fn is_changing(name: &&str) -> bool {
@@ -273,7 +280,8 @@ fn the_members_of_a_lost_pack_come_back_from_the_standby_or_a_backup() {
         if has_standby {
             play(&mut world, &[Step::AddStandby]);
         } else {
-            world.add_backup_plan().unwrap();
+            let location = world.backup_location(false);
+            world.add_backup_plan(&location).unwrap();
         }
         play(&mut world, &[Step::Settle, Step::Pack]);
         let one_pack =

@@ -17,6 +17,7 @@ use crate::database::Database;
 use crate::harness::client::Client;
 use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
+use crate::step::Absence;
 use crate::world::json_of;
 use crate::world::success;
 
@@ -33,8 +34,12 @@ pub struct Site {
     directory: TempDir,
     /// `true` if a file on the last volume may be damaged.
     pub is_damaged: bool,
-    /// `true` until the last volume is replaced.
-    pub lacks_volume: bool,
+    /// The fate of the last volume, while it is absent.
+    pub absence: Option<Absence>,
+    /// The volume that is being drained.
+    pub drained: Option<PathBuf>,
+    /// Number of volumes that it has had.
+    volume_count: usize,
     pub paused_jobs: BTreeSet<&'static str>,
 }
 
@@ -73,7 +78,9 @@ impl Site {
             database,
             directory,
             is_damaged: false,
-            lacks_volume: false,
+            absence: None,
+            drained: None,
+            volume_count: volumes,
             paused_jobs,
         };
         site.resume();
@@ -147,14 +154,48 @@ impl Site {
         true
     }
 
+    /// Returns the settings for the functions of the library that need no running server.
+    pub fn released_config(&self) -> holdall::config::Config {
+        let mut config = holdall::config::Config::defaults(&Machine::observe());
+        (config.storage, config.credentials) = (self.config.storage.clone(), self.config.credentials.clone());
+        config
+    }
+
+    /// Creates an empty directory for a volume.
+    pub fn new_volume(&mut self) -> PathBuf {
+        let volume = self.directory.path().join(format!("disks/{}", self.volume_count));
+        std::fs::create_dir_all(&volume).unwrap();
+        self.volume_count += 1;
+        volume
+    }
+
+    /// Stops the server, and gives it new engines, or as many new volumes as it had.
+    pub fn replace_storage(&mut self, database: Option<Database>) {
+        self.stop();
+        database.iter().for_each(|database| database.configure(&mut self.config));
+        let old = std::mem::take(&mut self.config.storage.volumes);
+        old.iter().for_each(|volume| std::fs::remove_dir_all(volume).unwrap());
+        self.config.storage.volumes = old.iter().map(|_| self.new_volume()).collect();
+        (self.database, self.is_damaged, self.absence, self.drained) = (database, false, None, None);
+    }
+
+    /// Returns the mount point of the last volume, and the place of its files while it is absent.
+    fn last_volume(&self) -> (&Path, PathBuf) {
+        (self.config.storage.volumes.last().unwrap(), self.directory.path().join("absent"))
+    }
+
     /// Leaves an empty mount point in place of the last volume.
-    pub fn lose_volume(&mut self) {
-        let (volume, lost) =
-            (self.config.storage.volumes.last().unwrap(), self.directory.path().join("lost"));
-        let _ = std::fs::remove_dir_all(&lost);
-        std::fs::rename(volume, lost).unwrap();
+    pub fn unmount_volume(&mut self, absence: Absence) {
+        let (volume, absent) = self.last_volume();
+        let _ = std::fs::remove_dir_all(&absent);
+        std::fs::rename(volume, absent).unwrap();
         std::fs::create_dir_all(volume).unwrap();
-        self.lacks_volume = true;
+        self.absence = Some(absence);
+    }
+
+    pub fn mount_volume(&self) {
+        let (volume, absent) = self.last_volume();
+        std::fs::rename(absent, volume).unwrap();
     }
 
     /// Returns the part files on the volumes.

@@ -51,6 +51,26 @@ pub enum Sender {
     Console,
 }
 
+/// The way in which a file is saved.
+#[derive(Debug, Clone, Copy)]
+pub enum Program {
+    /// Writes a temporary file, renames the old one, renames the new one, and deletes the old one.
+    Word,
+    /// Writes a temporary file, and renames it over the old one.
+    Rsync,
+    /// Renames the old file, writes the new one, and deletes the old one.
+    Vim,
+}
+
+/// The fate of an absent volume when the faults end.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Absence {
+    /// It is mounted again.
+    Temporary,
+    /// It is replaced.
+    Permanent,
+}
+
 /// A change of a user.
 #[derive(Debug, Clone, Copy)]
 pub enum UserChange {
@@ -74,6 +94,8 @@ pub enum Step {
     Write(usize, Sender, Write),
     /// Three PUTs at once. With `true`, each only creates the key.
     Race(usize, &'static str, [Piece; 3], bool),
+    Save(usize, &'static str, Piece, Program),
+    RestoreVersion(usize),
     /// Moves a folder to the name of the other one.
     MoveFolder(usize, Sender, usize),
     /// Deletes the version that the last write to a bucket has added.
@@ -95,8 +117,11 @@ pub enum Step {
     /// Brings back a deleted object from the trash.
     Undelete(usize, &'static str),
     EmptyTrash(usize),
-    BackUp,
+    /// With `true`, the backup goes to the target of the last one.
+    BackUp(bool),
     RestoreBackup(usize),
+    /// Loses all sites right after a backup, and restores it.
+    RestoreEverything,
     /// Stops the primary, and rotates the key of the deployment.
     RotateKey,
     AddStandby,
@@ -104,7 +129,7 @@ pub enum Step {
     FailOver,
     /// Promotes the standby while its primary is unreachable. That deletes this object first, which the standby never learns.
     TakeOver(Option<(usize, &'static str)>),
-    /// Moves the primary from volumes to a database.
+    /// Moves the primary from volumes to a database, or back.
     Migrate,
     /// Compares a bucket with its copy at the replication target.
     CompareReplica(usize),
@@ -122,6 +147,14 @@ pub enum Step {
         site: usize,
         during: (usize, &'static str, Piece),
     },
+    /// Makes the server stop in the next backup, restore, migration or handover, after this time of the machine.
+    InterruptCommand {
+        millis: u64,
+    },
+    /// Deletes the metadata of a volume while its server is stopped.
+    LoseReplica {
+        site: usize,
+    },
     /// Flips a bit in the part file with this index.
     DamageFile {
         site: usize,
@@ -131,6 +164,20 @@ pub enum Step {
     LosePart(usize),
     LoseVolume {
         site: usize,
+        absence: Absence,
+    },
+    AddVolume {
+        site: usize,
+    },
+    /// Begins a drain, or cancels it.
+    ToggleDrain {
+        site: usize,
+    },
+    /// Sets the clock ahead or back for a PUT, and corrects it. With `restarts`, the primary starts with the wrong time.
+    WrongClock {
+        days: i64,
+        restarts: bool,
+        during: (usize, &'static str, Piece),
     },
     /// Starts the primary on a copy of its disks from before this PUT.
     StartOnOldDisks((usize, &'static str, Piece)),

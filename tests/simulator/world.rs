@@ -3,7 +3,6 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 use serde_json::Value;
 use serde_json::json;
@@ -49,6 +48,8 @@ pub struct World<'a> {
     pub backups: TempDir,
     /// The actions of IAM, and the methods and paths of the admin API, that were sent.
     pub calls: RefCell<BTreeSet<String>>,
+    /// Milliseconds after which the next long command is interrupted.
+    pub interruption: Option<u64>,
     next_number: usize,
 }
 
@@ -109,6 +110,7 @@ impl<'a> World<'a> {
             relay: MailRelay::start(),
             backups: tempfile::tempdir().unwrap(),
             calls: RefCell::default(),
+            interruption: None,
             next_number: 0,
         };
         world.archive.iter().for_each(|archive| drop(archive.server.client_with_bucket("cold")));
@@ -146,6 +148,8 @@ impl<'a> World<'a> {
         let played = match *step {
             Step::Write(slot, sender, write) => self.write(slot, sender, write),
             Step::Race(slot, key, pieces, only_creates) => self.race(slot, key, pieces, only_creates),
+            Step::Save(slot, key, piece, program) => self.save(slot, key, piece, program),
+            Step::RestoreVersion(slot) => self.restore_version(slot),
             Step::MoveFolder(slot, sender, from) => self.move_folder(slot, sender, from),
             Step::DeleteVersion(slot) => self.delete_version(slot),
             Step::CreateBucket(slot, settings) => self.create_bucket(slot, settings),
@@ -161,7 +165,8 @@ impl<'a> World<'a> {
             Step::RevokeLink(slot) => self.revoke_link(slot),
             Step::RestoreToTime(slot, changes) => self.restore_to_time(slot, changes),
             Step::EmptyTrash(slot) => self.empty_trash(slot),
-            Step::BackUp => self.back_up(),
+            Step::BackUp(is_incremental) => self.back_up(is_incremental),
+            Step::RestoreEverything => self.restore_everything(),
             Step::RestoreBackup(slot) => self.restore_backup(slot),
             Step::RotateKey => self.rotate_key(),
             Step::AddStandby => self.add_standby(),
@@ -175,13 +180,18 @@ impl<'a> World<'a> {
             Step::Pack => self.start_packing(),
             Step::Restart { site } => Ok(self.sites.get_mut(site).map(Site::restart).is_some()),
             Step::Kill { site, during } => self.kill(site, during),
+            Step::InterruptCommand { millis } => Ok(self.interruption.replace(millis).is_none()),
+            Step::LoseReplica { site } => self.lose_replica(site),
             Step::DamageFile { site, file } => Ok(self.damage_file(site, file)),
             Step::LosePart(file) => self.lose_part(file),
-            Step::LoseVolume { site } => Ok(self.lose_volume(site)),
+            Step::LoseVolume { site, absence } => Ok(self.lose_volume(site, absence)),
+            Step::AddVolume { site } => self.add_volume(site),
+            Step::ToggleDrain { site } => self.toggle_drain(site),
+            Step::WrongClock { days, restarts, during } => self.set_clock_wrong(days, restarts, during),
             Step::StartOnOldDisks(write) => self.start_on_old_disks(write),
             Step::Cut(link) => Ok(self.cable(link).map(Cable::cut).is_some()),
             Step::PassSeconds => {
-                (0..3).for_each(|_| self.time.pass(Duration::from_secs(1)));
+                self.pass_seconds();
                 Ok(true)
             }
             Step::PassDays => self.pass_days(),

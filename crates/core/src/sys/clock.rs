@@ -19,7 +19,7 @@ impl Clock for SystemClock {
     fn now(&self) -> Timestamp {
         let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
         let since = since.unwrap_or_default() + super::timer::skipped().unwrap_or_default();
-        Timestamp::from_millis(since.as_millis() as u64)
+        Timestamp::from_millis((since.as_millis() as u64).saturating_add_signed(super::timer::wall_error()))
     }
 }
 

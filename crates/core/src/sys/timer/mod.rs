@@ -38,6 +38,15 @@ pub(super) fn skipped() -> Option<Duration> {
     None
 }
 
+/// Returns the milliseconds by which a test has set the wall clock ahead.
+#[inline]
+pub(super) fn wall_error() -> i64 {
+    #[cfg(any(test, feature = "testing"))]
+    return test_clock::wall_error();
+    #[cfg(not(any(test, feature = "testing")))]
+    0
+}
+
 /// Returns the time of the machine at which a test has stopped the clock, or `None` if it runs.
 #[inline]
 fn stopped_at() -> Option<Instant> {

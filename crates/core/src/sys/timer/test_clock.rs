@@ -4,6 +4,7 @@
 use std::panic::catch_unwind;
 use std::process::Command;
 use std::sync::atomic::AtomicBool;
+use std::sync::atomic::AtomicI64;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
 use std::task::Waker;
@@ -14,6 +15,9 @@ use parking_lot::Mutex;
 
 static IS_TAKEN: AtomicBool = AtomicBool::new(false);
 static SKIPPED_NANOS: AtomicU64 = AtomicU64::new(0);
+
+/// Milliseconds by which the wall clock is ahead.
+static WALL_ERROR: AtomicI64 = AtomicI64::new(0);
 
 static STOPPED_AT: Mutex<Option<Instant>> = Mutex::new(None);
 
@@ -60,6 +64,11 @@ impl TestClock {
     pub fn advance(&self, time: Duration) {
         SKIPPED_NANOS.fetch_add(time.as_nanos().try_into().expect("less than 584 years"), Ordering::SeqCst);
         wake_sleepers();
+    }
+
+    /// Sets the wall clock ahead by these milliseconds, or back if they are negative. Monotonic time and sleeps are not affected.
+    pub fn set_wall_error(&self, millis: i64) {
+        WALL_ERROR.store(millis, Ordering::SeqCst);
     }
 
     /// Stops the monotonic time, so that only [`Self::advance`] ends a sleep or a timeout. A request that ends meanwhile has waited
@@ -122,6 +131,10 @@ pub(super) fn stopped_at() -> Option<Instant> {
 
 pub(super) fn skipped() -> Option<Duration> {
     IS_TAKEN.load(Ordering::SeqCst).then(|| Duration::from_nanos(SKIPPED_NANOS.load(Ordering::SeqCst)))
+}
+
+pub(super) fn wall_error() -> i64 {
+    WALL_ERROR.load(Ordering::SeqCst)
 }
 
 /// Wakes a task at the next move of the clock.
