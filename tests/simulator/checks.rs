@@ -59,10 +59,21 @@ impl World<'_> {
             .iter()
             .flatten()
             .try_for_each(|bucket| self.time.until(|| self.check_replica(bucket)))?;
+        self.model.buckets.iter().flatten().try_for_each(|bucket| self.check_horizon(bucket))?;
         self.check_events()?;
         self.check_mail()?;
         self.time.until(|| self.check_archive())?;
         self.sites.iter().try_for_each(|site| self.time.until(|| check_health(site)))
+    }
+
+    /// Checks that a bucket without versions cannot be restored to a time whose entries have left the trash.
+    fn check_horizon(&self, Bucket { name, settings, forgotten, .. }: &Bucket) -> Result<(), String> {
+        let has_versions = matches!(settings.kind, BucketKind::Versioned | BucketKind::Replicated);
+        let Some(time) = forgotten.as_ref().filter(|_| !has_versions) else { return Ok(()) };
+        let (path, restore) =
+            (format!("/admin/v1/buckets/{name}/restore-preview"), serde_json::json!({ "to": time }));
+        let reply = self.repeat(|| call(&self.sites[0].admin_client(), "POST", &path, &restore));
+        ensure(reply.status == 409, || format!("a restore of {name} to {time} gets {}", reply.text()))
     }
 
     /// Waits until a new mail has arrived, and the queue is empty.
@@ -198,7 +209,7 @@ impl World<'_> {
     }
 
     /// Checks that each link that was ever created leads to its file, or has ended.
-    fn check_links(&self, site: &Site) -> Result<(), String> {
+    pub fn check_links(&self, site: &Site) -> Result<(), String> {
         let visitor = site.client().at(site.running().console_address.unwrap());
         self.model.links.iter().try_for_each(|link| {
             let reply = call(
@@ -295,7 +306,12 @@ impl World<'_> {
         };
         let keys: Vec<&str> = KEYS.into_iter().filter(|key| !may_have_expired(key)).collect();
         self.check_objects(&target.server.client(), copy, bucket, &keys)
-            .map_err(|message| format!("at the replication target, {message}"))
+            .map_err(|message| format!("at the replication target, {message}"))?;
+        let versions =
+            elements(&success(target.server.client().get(&format!("/{copy}?versions")))?, "VersionId");
+        ensure(!versions.iter().any(|id| bucket.deleted_versions.contains(id)), || {
+            format!("the replication target keeps one of the deleted versions {:?}", bucket.deleted_versions)
+        })
     }
 
     /// Checks that the archive has a slice for each cold object with a part file.

@@ -216,6 +216,7 @@ impl World<'_> {
         let Some(bucket) = &mut self.model.buckets[slot] else { return Ok(false) };
         let Some((key, id, before)) = bucket.last_version.take() else { return Ok(false) };
         self.model.has_deleted_version |= bucket.copy.is_some();
+        bucket.deleted_versions.push(id.clone());
         let (version, mut without) = (format!("/{}/{key}?versionId={id}", bucket.name), before.clone());
         // The links of the deleted object end, although an older version takes its place.
         without.remove(key);

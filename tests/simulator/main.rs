@@ -75,7 +75,7 @@ fn play(world: &mut World<'_>, steps: &[Step], tally: &mut Tally) -> Result<(), 
     for (at, step) in steps.iter().enumerate() {
         let begun = Instant::now();
         tracing::warn!(at, ?step);
-        if world.play(step).map_err(|message| RunFailure { at, message })? {
+        if world.play_and_check(step).map_err(|message| RunFailure { at, message })? {
             let (count, time) = tally.entry(step.name()).or_default();
             (*count, *time) = (*count + 1, *time + begun.elapsed());
         }

@@ -80,6 +80,10 @@ pub struct Bucket {
     pub last_version: Option<(&'static str, String, Objects)>,
     /// The content that each file had before its last change, if that was a save.
     pub earlier: Objects,
+    /// Ids of the versions that were deleted since its last restore.
+    pub deleted_versions: Vec<String>,
+    /// A time before entries that were emptied from its trash.
+    pub forgotten: Option<String>,
     /// `true` once its trash was emptied.
     pub was_emptied: bool,
     /// Times in RFC 3339 with the objects that the bucket had then, oldest first.
@@ -185,6 +189,8 @@ impl Bucket {
             copy: None,
             last_version: None,
             earlier: Objects::new(),
+            deleted_versions: Vec::new(),
+            forgotten: None,
             was_emptied: false,
             history: Vec::new(),
         }

@@ -49,7 +49,8 @@ impl World<'_> {
         // A restore ends some links, and the manual does not say exactly which.
         while self.revoke_link(slot)? {}
         let restore = self.command(0, "POST", &path, &json!({ "to": time }))?;
-        self.model.buckets[slot].as_mut().unwrap().earlier.clear();
+        let bucket = self.model.buckets[slot].as_mut().unwrap();
+        (bucket.earlier, bucket.deleted_versions) = Default::default();
         self.model.replace_objects(slot, objects, None);
         self.finish_restore(slot, &restore).map(|()| true)
     }
@@ -127,9 +128,12 @@ impl World<'_> {
         else {
             return Ok(false);
         };
-        (bucket.history, bucket.earlier, bucket.was_emptied) = (Vec::new(), Objects::new(), true);
+        let first = std::mem::take(&mut bucket.history).into_iter().next().map(|(time, _)| time);
+        (bucket.earlier, bucket.was_emptied) = (Objects::new(), true);
         let entries = format!("buckets/{}/trash/entries", bucket.name);
-        self.command(0, "DELETE", &entries, &Value::Null)?;
+        if self.command(0, "DELETE", &entries, &Value::Null)?["entries"] != 0 {
+            self.model.buckets[slot].as_mut().unwrap().forgotten = first;
+        }
         self.note_state(slot);
         Ok(true)
     }

@@ -1,5 +1,6 @@
 //! Derives the features and the steps of a run from its seed.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -58,13 +59,19 @@ pub struct Plan {
 struct Generator {
     entropy: SeededEntropy,
     features: BTreeSet<Feature>,
+    /// The slot and the key of the last step. Half of the steps stay with them, so that their effects meet.
+    focus: Cell<(usize, &'static str)>,
 }
 
 impl Plan {
     /// Seeds that end in 0 run on PostgreSQL, and those that end in 5 migrate to it.
     pub fn of_seed(seed: u64, length: usize) -> Self {
         use Feature as F;
-        let mut generator = Generator { entropy: SeededEntropy::new(seed), features: BTreeSet::new() };
+        let mut generator = Generator {
+            entropy: SeededEntropy::new(seed),
+            features: BTreeSet::new(),
+            focus: Cell::new((0, KEYS[0])),
+        };
         let is_chosen = |feature: &Feature| match feature {
             F::PostgreSql => seed.is_multiple_of(10),
             F::Migration => seed % 10 == 5,
@@ -75,8 +82,7 @@ impl Plan {
             _ => generator.below(3) > 0,
         };
         generator.features = FEATURES.iter().copied().filter(is_chosen).collect();
-        let mut steps: Vec<Step> =
-            (0..SLOTS).map(|slot| Step::CreateBucket(slot, generator.settings())).collect();
+        let mut steps = Vec::from_iter((0..SLOTS).flat_map(|slot| generator.filled_bucket(slot)));
         steps.extend(std::iter::repeat_with(|| generator.step()).flatten().take(length));
         if generator.features.contains(&F::Packs) {
             steps =
@@ -120,12 +126,25 @@ impl Generator {
         }
     }
 
+    /// Returns the steps that create a bucket with most keys, and links to some.
+    fn filled_bucket(&self, slot: usize) -> Vec<Step> {
+        let mut steps = vec![Step::CreateBucket(slot, self.settings())];
+        for key in KEYS.into_iter().filter(|_| self.below(4) > 0) {
+            steps.push(Step::Write(slot, Sender::Root, Write::Put(key, self.piece())));
+            steps.extend(
+                (self.mostly(Feature::Links) && self.below(2) == 0).then_some(Step::CreateLink(slot, key)),
+            );
+        }
+        steps
+    }
+
     fn piece(&self) -> Piece {
         Piece { number: self.below(100_000), length: self.pick(&LENGTHS) }
     }
 
-    fn write(&self) -> Write {
-        let (to, from, piece) = (self.pick(&KEYS), self.pick(&KEYS), self.piece());
+    fn write(&self, key: &'static str) -> Write {
+        let (other, piece) = (self.pick(&KEYS), self.piece());
+        let (to, from) = self.pick(&[(key, other), (key, other), (other, key)]);
         match self.below(40) {
             0..12 => Write::Put(to, piece),
             12..15 => Write::PutCold(to, piece),
@@ -171,14 +190,17 @@ impl Generator {
     /// Returns `None` in place of a step that needs another feature.
     fn step(&self) -> Option<Step> {
         use Feature as F;
-        let (slot, site, user, key) = (self.below(SLOTS), self.below(2), self.pick(&USERS), self.pick(&KEYS));
+        if self.below(2) == 0 {
+            self.focus.set((self.below(SLOTS), self.pick(&KEYS)));
+        }
+        let ((slot, key), site, user) = (self.focus.get(), self.below(2), self.pick(&USERS));
         let is_bad_day = self.features.contains(&F::BadDay) && self.below(4) == 0;
         let (step, needs) = match if is_bad_day {
             TROUBLE.start + self.below(TROUBLE.len())
         } else {
-            self.below(1105)
+            self.below(1240)
         } {
-            0..450 => (Step::Write(slot, self.sender(), self.write()), None),
+            0..450 => (Step::Write(slot, self.sender(), self.write(key)), None),
             450..480 => (Step::Chores(1 + self.below(40)), Some(F::Chores)),
             480..495 => (Step::Undelete(slot, key), Some(F::Trash)),
             495..500 => (Step::CompareReplica(slot), Some(F::Replication)),
@@ -187,8 +209,9 @@ impl Generator {
             }
             520..545 => (Step::MoveFolder(slot, self.sender(), self.below(2)), Some(F::Drive)),
             545..580 => (Step::DeleteVersion(slot), None),
-            580..630 => (Step::CreateBucket(slot, self.settings()), None),
-            630..645 => (Step::DeleteBucket(slot), None),
+            580..610 => (Step::Write(slot, Sender::Root, Write::Tag(key, Some(self.below(100)))), None),
+            610..635 => (Step::CreateBucket(slot, self.settings()), None),
+            635..645 => (Step::DeleteBucket(slot), None),
             645..660 => {
                 let number = Some(self.below(100)).filter(|number| *number > 30);
                 (Step::Configure(slot, self.below(DOCUMENTS.len()), number), Some(F::Settings))
@@ -239,10 +262,11 @@ impl Generator {
             }
             1028..1033 => (Step::PassDays, None),
             1033..1073 => {
-                let program = self.pick(&[Program::Word, Program::Rsync, Program::Vim]);
+                let program = self.pick(&[Program::Word, Program::Rsync, Program::Vim, Program::Deleting]);
                 (Step::Save(slot, key, self.piece(), program), Some(F::Drive))
             }
             1073..1088 => (Step::RestoreVersion(slot), Some(F::Drive)),
+            1088..1223 => (Step::PassSecond, None),
             _ => (Step::Settle, None),
         };
         needs.is_none_or(|feature| self.features.contains(&feature)).then_some(step)

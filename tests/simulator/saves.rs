@@ -27,6 +27,7 @@ impl World<'_> {
         let (new, backup) = match program {
             Program::Word => (Some(format!("{folder}~WRD0001.tmp")), Some(format!("{folder}~WRL0002.tmp"))),
             Program::Rsync => (Some(format!("{folder}.{name}.aB3xYz")), None),
+            Program::Deleting => (Some(format!("{key}.part")), None),
             Program::Vim => (None, Some(format!("{key}~"))),
         };
         let send = |method, key, to, body: &[u8]| {
@@ -34,6 +35,9 @@ impl World<'_> {
         };
         new.iter().try_for_each(|new| send("PUT", new, None, &piece.bytes()))?;
         backup.iter().try_for_each(|backup| send("MOVE", key, Some(backup), &[]))?;
+        if matches!(program, Program::Deleting) {
+            send("DELETE", key, None, &[])?;
+        }
         match &new {
             Some(new) => send("MOVE", new, Some(key), &[])?,
             None => send("PUT", key, None, &piece.bytes())?,

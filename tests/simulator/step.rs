@@ -60,6 +60,8 @@ pub enum Program {
     Rsync,
     /// Renames the old file, writes the new one, and deletes the old one.
     Vim,
+    /// Writes a temporary file, deletes the old one, and renames the new one.
+    Deleting,
 }
 
 /// The fate of an absent volume when the faults end.
@@ -182,6 +184,8 @@ pub enum Step {
     /// Starts the primary on a copy of its disks from before this PUT.
     StartOnOldDisks((usize, &'static str, Piece)),
     Cut(Link),
+    /// Lets the jobs work between two other steps.
+    PassSecond,
     PassSeconds,
     PassDays,
     Settle,

@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use serde_json::Value;
 use serde_json::json;
@@ -144,6 +145,19 @@ impl<'a> World<'a> {
         }));
     }
 
+    /// Plays a step. After a change of files, their links are checked at once, because the next one can hide a mistake.
+    pub fn play_and_check(&mut self, step: &Step) -> Played {
+        let has_effect = self.play(step)?;
+        if has_effect
+            && matches!(step, Step::Write(..) | Step::Save(..) | Step::MoveFolder(..) | Step::Undelete(..))
+        {
+            self.time
+                .until(|| self.check_links(&self.sites[0]))
+                .map_err(|message| format!("after {step:?}, {message}"))?;
+        }
+        Ok(has_effect)
+    }
+
     pub fn play(&mut self, step: &Step) -> Played {
         let played = match *step {
             Step::Write(slot, sender, write) => self.write(slot, sender, write),
@@ -190,6 +204,10 @@ impl<'a> World<'a> {
             Step::WrongClock { days, restarts, during } => self.set_clock_wrong(days, restarts, during),
             Step::StartOnOldDisks(write) => self.start_on_old_disks(write),
             Step::Cut(link) => Ok(self.cable(link).map(Cable::cut).is_some()),
+            Step::PassSecond => {
+                self.time.pass(Duration::from_secs(1));
+                Ok(true)
+            }
             Step::PassSeconds => {
                 self.pass_seconds();
                 Ok(true)
