@@ -1,6 +1,7 @@
 //! The last step of a copy: derives the rows that the catalogue declares as rebuilt, so that the copy behaves like its original.
 
 use crate::meta::Transaction;
+use crate::meta::keys;
 use crate::meta::keys::CopyKind;
 use crate::meta::keys::DataRow;
 use crate::meta::keys::SystemRow;
@@ -8,12 +9,16 @@ use crate::meta::keys::catalogue::RowFate;
 use crate::meta::keys::catalogue::RowKind;
 use crate::meta::keys::trash;
 use crate::meta::records::DuePass;
+use crate::meta::records::Job;
 use crate::meta::records::ReplicationState;
 use crate::store::Error;
 use crate::store::Store;
 
 /// Buckets that are prepared in one commit.
 const PAGE: usize = 1000;
+
+/// Name of the job that verifies all stored bytes.
+const SCRUB: &str = "scrub";
 
 /// A copy that is about to serve requests.
 #[derive(Debug, Clone, Copy)]
@@ -51,6 +56,12 @@ impl CopyArrival {
             tracing::warn!(%error, "a repair may overwrite newer tags and locks at replication targets");
         }
         let mut transaction = Transaction::new();
+        // The results and the position of the scrub are about the disks of the original. Its rate and its pause stay.
+        if SystemRow::Job.kind().fate(self.copy) == RowFate::Copied
+            && let Some(job) = store.job_state().load(SCRUB).await?
+        {
+            transaction.put(keys::job(SCRUB), &Job { cursor: Vec::new(), last_finished: None, ..job });
+        }
         match self.rebuilds(DataRow::Event.kind()) {
             true => store.job_state().continue_sequencers(&mut transaction, self.last_sequencer).await?,
             false => store.job_state().start_sequencers(&mut transaction, self.last_sequencer),

@@ -1,3 +1,5 @@
+#![allow(clippy::unwrap_used, reason = "tests")]
+
 use super::*;
 
 /// A kind that is declared as rebuilt needs code that rebuilds it.
@@ -13,4 +15,20 @@ fn each_rebuilt_kind_has_its_builder() {
     built.sort_unstable();
     rebuilt.sort_unstable();
     assert_eq!(built, rebuilt);
+}
+
+#[tokio::test]
+async fn a_restore_forgets_the_scrub_of_other_disks_and_keeps_its_rate() {
+    let fixture = crate::store::fixture::Fixture::new(1, 1);
+    let (jobs, last_finished) = (fixture.store.job_state(), Some(fixture.store.now()));
+    let job = Job { cursor: vec![1], rate_bytes_per_second: 7, paused: false, last_finished };
+    jobs.save(SCRUB, &job).await.unwrap();
+    for (copy, expected) in [
+        (CopyKind::Standby, job.clone()),
+        (CopyKind::Backup, Job { cursor: Vec::new(), last_finished: None, ..job }),
+    ] {
+        let arrival = CopyArrival::complete(copy, 0).rebuild(&fixture.store).await.unwrap();
+        assert!(fixture.store.try_commit(arrival).await.unwrap());
+        assert_eq!(jobs.load(SCRUB).await.unwrap(), Some(expected));
+    }
 }
