@@ -34,6 +34,9 @@ use crate::sys::disk::read_file;
 const BLOCK: usize = 32 << 10;
 const HEADER: usize = 7;
 
+/// Bytes at the beginning of a write that contain all numbers which a scan reads.
+const HEAD_MAX: usize = 64;
+
 const FULL: u8 = 1;
 const FIRST: u8 = 2;
 const MIDDLE: u8 = 3;
@@ -242,6 +245,8 @@ fn scan(disk: &dyn Disk, path: &Path) -> std::io::Result<Scan> {
 struct Scan {
     /// Offset of the write whose fragments are being read.
     open: Option<u64>,
+    /// The first bytes of that write.
+    head: Vec<u8>,
     /// Expected sequence number of the next write.
     sequence: u64,
     /// Sequence number of the first write.
@@ -304,6 +309,12 @@ impl Scan {
             None if matches!(kind, MIDDLE | LAST) => self.damaged(position),
             _ => {}
         }
+        if begins {
+            self.head.clear();
+        }
+        if begins || self.open.is_some() {
+            self.extend_head(payload);
+        }
         match kind {
             FIRST => self.open = Some(position),
             FULL | LAST => self.open = None,
@@ -312,16 +323,21 @@ impl Scan {
         if begins && let Some(at) = self.damage {
             self.lost.get_or_insert((at, position));
         }
-        if begins && let Some((first, count)) = sequences(payload) {
-            self.sequence = first.wrapping_add(u64::from(count));
-            self.first.get_or_insert(first);
-        }
-        if begins {
-            self.read_log_numbers(payload);
-        }
         if matches!(kind, FULL | LAST) && self.damage.is_none() {
             self.complete = Some(self.sequence);
         }
+    }
+
+    /// Reads the numbers with which a write begins, as far as its fragments have them. The first one can be empty.
+    fn extend_head(&mut self, payload: &[u8]) {
+        let mut head = std::mem::take(&mut self.head);
+        head.extend_from_slice(&payload[..payload.len().min(HEAD_MAX - head.len())]);
+        if let Some((first, count)) = sequences(&head) {
+            self.sequence = first.wrapping_add(u64::from(count));
+            self.first.get_or_insert(first);
+        }
+        self.read_log_numbers(&head);
+        self.head = head;
     }
 
     /// Reads the integers with which a record of a manifest begins. RocksDB and postcard encode them in the same way.

@@ -307,3 +307,35 @@ fn logs_count_as_synced_only_after_a_strict_start() {
         assert_eq!(are_synced(&RealDisk, &path), durability == Durability::Strict);
     }
 }
+
+/// The first fragment of a write can be too short for its sequence number.
+#[test]
+fn the_last_write_of_an_older_log_may_begin_at_the_end_of_a_block() {
+    for left in HEADER - 1..HEADER + 14 {
+        let directory = tempfile::tempdir().unwrap();
+        let mut options = rocksdb::Options::default();
+        options.create_if_missing(true);
+        options.create_missing_column_families(true);
+        let db = rocksdb::DB::open_cf(&options, directory.path(), ["other"]).unwrap();
+        let other = db.cf_handle("other").unwrap();
+        // A batch has 12 bytes before its rows. This row has a type, a key of one byte, and two lengths.
+        db.put("a", vec![0; BLOCK - HEADER - 12 - 6 - left]).unwrap();
+        assert_eq!(log_end(&RealDisk, &log(directory.path())).unwrap().1, (BLOCK - left) as u64);
+        db.put_cf(other, "b", "last").unwrap();
+        db.flush_cf(other).unwrap();
+        db.put("c", "in the next log").unwrap();
+        drop(db);
+        check(&RealDisk, directory.path()).unwrap_or_else(|error| panic!("with {left} bytes: {error}"));
+    }
+}
+
+#[test]
+fn the_numbers_of_logs_are_read_across_fragments() {
+    let record = [LOG_NUMBER_TAG as u8, 0xac, 0x02, OLDEST_LOG_TAG as u8, 0xc8, 0x01];
+    for split in 0..record.len() {
+        let mut scan = Scan::default();
+        scan.fragment(0, FIRST, &record[..split]);
+        scan.fragment(BLOCK as u64, LAST, &record[split..]);
+        assert_eq!((scan.unflushed_log, scan.oldest_log), (300, 200), "{split}");
+    }
+}
