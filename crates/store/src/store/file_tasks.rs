@@ -356,7 +356,7 @@ impl TaskStep<'_> {
             }
             FileTaskKind::Delete => self.delete(&from, object).await,
             FileTaskKind::Restore => {
-                match self.store.trash().put_back_as(&self.source, &from, object, self.sender).await {
+                match self.store.trash().put_back_as(&self.source, &from, (object, None), self.sender).await {
                     Err(UpdateError::Store(error)) => Err(error.into()),
                     result => result.map_err(|_| UpdateError::Refused(())),
                 }

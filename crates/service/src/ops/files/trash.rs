@@ -374,26 +374,42 @@ impl FileLayer<'_> {
     }
 
     /// Makes an earlier version the content of a file. The present content becomes an earlier version.
-    pub async fn restore_version(&self, bucket: &str, key: &str, id: &str) -> Result<(), Error> {
+    pub async fn restore_version(&self, name: &str, key: &str, id: &str) -> Result<(), Error> {
+        let (trash, file) = (self.store().trash(), object_key(key)?);
+        let (mut bucket, mut entry) = self.admit_version(name, key, id).await?;
+        let retrieved = trash.retrieve_for(&bucket.row, &file, &entry.version).await.map_err(not_restored)?;
+        if retrieved.is_some() {
+            (bucket, entry) = self.admit_version(name, key, id).await?;
+        }
+        trash
+            .put_back_as(&bucket.row, &file, (&entry.version, retrieved), &self.sender())
+            .await
+            .map_err(not_restored)
+    }
+
+    /// Returns an earlier version of a file if the caller may restore it, and it fits.
+    async fn admit_version(
+        &self,
+        bucket: &str,
+        key: &str,
+        id: &str,
+    ) -> Result<(OpenBucket, TrashEntry), Error> {
         let bucket = self.open_trash(bucket).await?;
         let (size, entry) = self.restorable_version(&bucket, key, id).await?;
         self.require(&bucket, FileAccess::Place(key, &entry.version.record)).await?;
         self.check_quota(&bucket, 0, entry.version.record.head.size.saturating_sub(size)).await?;
         require_room_in_trash(self.store(), &bucket.row).await?;
-        match self
-            .store()
-            .trash()
-            .put_back_as(&bucket.row, &object_key(key)?, &entry.version, &self.sender())
-            .await
-        {
-            Ok(()) => Ok(()),
-            Err(UpdateError::Store(error)) => Err(error.into()),
-            Err(UpdateError::Refused(reason)) => Err(Error::with(
-                ErrorCode::InvalidObjectState,
-                format!("The version was not restored: {reason}."),
-            )),
-            Err(_) => Err(Error::new(ErrorCode::NoSuchBucket)),
+        Ok((bucket, entry))
+    }
+}
+
+fn not_restored(error: UpdateError<String>) -> Error {
+    match error {
+        UpdateError::Store(error) => error.into(),
+        UpdateError::Refused(reason) => {
+            Error::with(ErrorCode::InvalidObjectState, format!("The version was not restored: {reason}."))
         }
+        _ => Error::new(ErrorCode::NoSuchBucket),
     }
 }
 

@@ -380,7 +380,7 @@ impl Backups<'_> {
     async fn await_deletions(self, missing: &MissingContent) -> Result<(), Error> {
         let (begun, maintenance) = (timer::now(), self.store.maintenance());
         for blob in &missing.blobs {
-            while !maintenance.reclaim_for_rewrite(*blob).await? && !maintenance.is_referenced(*blob).await? {
+            while maintenance.keeps_old_files(*blob).await? && !maintenance.is_referenced(*blob).await? {
                 if timer::since(begun) > WAIT_MAX {
                     return Err(Error::unavailable(
                         "a restore waits until the old files of a part are deleted, which a running download delays; in \

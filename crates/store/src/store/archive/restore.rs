@@ -27,9 +27,10 @@ use crate::volume::BlockSums;
 use crate::volume::Tail;
 
 /// The part files of an archived version on the volumes, until a commit references them.
-#[derive(Default)]
-pub(in crate::store) struct RetrievedParts {
+pub struct RetrievedParts {
     pub(in crate::store) blobs: StagedBlobs,
+    /// The blobs that the volumes had already. They were not read.
+    pub(in crate::store) shared: Vec<BlobId>,
     /// Number of bytes that were read from the archive.
     bytes: u64,
     /// While a blob is locked it is not unlinked, so a new reference can join an existing one.
@@ -48,20 +49,21 @@ impl<'a> ArchiveQueue<'a> {
         let Some(blobs) = self.store.objects().blobs_of(object).await? else { return Ok(None) };
         let class = self.store.volume_class(&object.head.storage_class);
         self.check_free_space((archived.id, &blobs), object.head.size, class).await?;
-        let (mut locks, mut guards, mut bytes) = (Vec::new(), Vec::new(), 0);
+        let (mut locks, mut guards, mut shared, mut bytes) = (Vec::new(), Vec::new(), Vec::new(), 0);
         for blob in &blobs {
+            self.store.maintenance().reclaim_for_rewrite(*blob).await?;
             locks.push(self.store.guards.blob_locks.try_lock(*blob).ok_or_else(|| busy(*blob))?);
-            if !self.store.maintenance().is_referenced(*blob).await? {
-                self.check_unused(*blob).await?;
-                let (guard, length) = self
-                    .fetch((archived.id, *blob), class, throttle)
-                    .await
-                    .inspect_err(|error| self.note_error(archived.id, error))?;
-                guards.push(guard);
-                bytes += length;
+            if self.store.maintenance().is_referenced(*blob).await? {
+                shared.push(*blob);
+                continue;
             }
+            self.check_unused(*blob).await?;
+            let fetched = self.fetch((archived.id, *blob), class, throttle).await;
+            let (guard, length) = fetched.inspect_err(|error| self.note_error(archived.id, error))?;
+            guards.push(guard);
+            bytes += length;
         }
-        Ok(Some(RetrievedParts { blobs: StagedBlobs::new(guards), bytes, _locks: locks }))
+        Ok(Some(RetrievedParts { blobs: StagedBlobs::new(guards), shared, bytes, _locks: locks }))
     }
 
     /// Copies the part files of a version to the volumes, for this number of days. Returns the number of
@@ -73,7 +75,7 @@ impl<'a> ArchiveQueue<'a> {
         throttle: &P,
     ) -> Result<u64, Error> {
         let object = &version.object.record;
-        let (Some(archived), Some(RetrievedParts { blobs, bytes, _locks })) =
+        let (Some(archived), Some(RetrievedParts { blobs, bytes, _locks, .. })) =
             (&object.body.archived, self.retrieve(object, throttle).await?)
         else {
             return Ok(0);

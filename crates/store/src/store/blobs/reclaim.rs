@@ -92,16 +92,23 @@ impl<'a> BlobMaintenance<'a> {
         join_all(commits).await
     }
 
+    /// Returns whether the old files of a deleted blob must stay for now: for a running read, or in shared mode for the reclaim delay.
+    pub(crate) async fn keeps_old_files(self, blob: BlobId) -> Result<bool, Error> {
+        let row = self.store.metadata.get::<ReclaimTask>(&keys::reclaim(blob)).await?;
+        Ok(row.is_some_and(|row| {
+            self.store.is_shared() || self.store.guards.active_reads.may_need(blob, row.revision)
+        }))
+    }
+
     /// Processes the reclaim row of a blob that is about to be written again, so that neither the job nor an unreachable volume
-    /// delays that. Returns `false` if the row stays for now. In shared mode, it stays for the reclaim delay.
-    pub(crate) async fn reclaim_for_rewrite(self, blob: BlobId) -> Result<bool, Error> {
+    /// delays that. The row stays if the old files must.
+    pub(crate) async fn reclaim_for_rewrite(self, blob: BlobId) -> Result<(), Error> {
         let key = keys::reclaim(blob);
-        let Some(row) = self.store.metadata.get::<ReclaimTask>(&key).await? else { return Ok(true) };
-        if self.store.is_shared() {
-            return Ok(false);
-        }
-        self.commit_reclaim(self.delete_unreferenced(&key, &row, UndeletedFiles::Tolerated).await?).await?;
-        Ok(!self.awaits_reclaim(blob).await?)
+        let row = self.store.metadata.get::<ReclaimTask>(&key).await?;
+        let Some(row) = row.filter(|_| !self.store.is_shared()) else { return Ok(()) };
+        self.commit_reclaim(self.delete_unreferenced(&key, &row, UndeletedFiles::Tolerated).await?)
+            .await
+            .map(drop)
     }
 
     /// Deletes the files of a blob unless rows need them, and takes a blob without a reference out of its pack. Returns `None`

@@ -37,6 +37,7 @@ use crate::store::change::Provenance;
 use crate::store::commit::StagedBlobs;
 use crate::store::file_tasks::TaskSender;
 use crate::store::objects::object::PendingObject;
+use crate::store::transfer::blob::read_whole;
 
 const WOULD_BE_LOST: &str =
     "the trash is off, so the current object would be lost; `holdall bucket trash` turns it on";
@@ -101,6 +102,10 @@ impl ClientChanges {
 }
 
 impl PastVersion {
+    fn of(source: &Object) -> Self {
+        Self { record: source.record.clone(), source: source.clone() }
+    }
+
     /// Refuses a version that would share archived content with another key, or with a version that is not in the trash.
     fn check_archived(&self, (bucket, key): (BucketId, &str)) -> Result<(), String> {
         let advice = match TrashKey::of_entry(&self.source.row) {
@@ -191,40 +196,50 @@ fn renewed_dates(version: &records::Object, now: Timestamp) -> Option<Box<Object
 }
 
 impl Trash<'_> {
-    /// Makes the content of an entry the object of a key. With versioning, it becomes a new version. A refusal has its reason.
-    pub async fn put_back_as(
+    /// Copies the archived content of an entry to the volumes if it is to return under another key, because only the rows of one key
+    /// share archived files. That takes long, so the caller must repeat its checks afterwards.
+    pub async fn retrieve_for(
         self,
         bucket: &Bucket,
         key: &ObjectKey,
         entry: &Object,
+    ) -> Result<Option<RetrievedParts>, UpdateError<String>> {
+        if PastVersion::of(entry).check_archived((bucket.record.id, key.as_str())).is_ok() {
+            return Ok(None);
+        }
+        let retrieve = async {
+            let parts = self.store.archive_queue().retrieve(&entry.record, &Unthrottled).await?;
+            for blob in parts.iter().flat_map(|parts| &parts.shared) {
+                read_whole(self.store, *blob, &Unthrottled).await?;
+            }
+            Ok(parts)
+        };
+        match Box::pin(retrieve).await {
+            Ok(None) => Err(UpdateError::Refused(HAS_CHANGED.to_owned())),
+            Err(Error::Damaged { .. }) => Err(UpdateError::Refused("its content is damaged".to_owned())),
+            retrieved => Ok(retrieved?),
+        }
+    }
+
+    /// Makes the content of an entry the object of a key. With versioning, it becomes a new version. Retrieved content is archived
+    /// again. A refusal has its reason.
+    pub async fn put_back_as(
+        self,
+        bucket: &Bucket,
+        key: &ObjectKey,
+        (entry, mut retrieved): (&Object, Option<RetrievedParts>),
         sender: &TaskSender,
     ) -> Result<(), UpdateError<String>> {
-        let mut past = PastVersion { record: entry.record.clone(), source: entry.clone() };
-        // Only the rows of one key share archived files. Under another key, the version is archived again.
-        let mut retrieved = match past.check_archived((bucket.record.id, key.as_str())) {
-            Ok(()) => RetrievedParts::default(),
-            Err(_) => {
-                past.record.body.archived = None;
-                self.retrieve(&entry.record).await?
-            }
-        };
+        let mut past = PastVersion::of(entry);
+        past.record.body.archived.take_if(|_| retrieved.is_some());
         let action = match bucket.record.versioning().map_err(Error::from)? {
             Versioning::Never => RestoreAction::PutBack(past),
             Versioning::Enabled | Versioning::Suspended => RestoreAction::Copy(past),
         };
-        match self.undo_as(sender, (bucket, key), (&action, &mut retrieved.blobs), None).await? {
+        let mut blobs = retrieved.as_mut().map(|parts| std::mem::take(&mut parts.blobs)).unwrap_or_default();
+        match self.undo_as(sender, (bucket, key), (&action, &mut blobs), None).await? {
             true => Ok(()),
             false => Err(UpdateError::Refused(HAS_CHANGED.to_owned())),
-        }
-    }
-
-    /// Copies the content of an archived version to the volumes.
-    async fn retrieve(self, version: &records::Object) -> Result<RetrievedParts, UpdateError<String>> {
-        match Box::pin(self.store.archive_queue().retrieve(version, &Unthrottled)).await {
-            Err(Error::Damaged { .. }) => {
-                Err(UpdateError::Refused("its archived content is damaged".to_owned()))
-            }
-            retrieved => retrieved?.ok_or_else(|| UpdateError::Refused(HAS_CHANGED.to_owned())),
         }
     }
 
