@@ -161,6 +161,8 @@ impl ArchiveScrub {
         let (mut repair, mut verified) = (ArchiveRepair::new(store, throttle), 0);
         for (row, version) in &rows {
             if let Some(id) = archived_id(row, &version.record) {
+                // Otherwise each version would count as damaged, and displace those that are.
+                store.archive_queue().require_settings()?;
                 let is_suspect = self.last.ids.contains(&id);
                 let depth = pass.depth_for(id, is_suspect);
                 if depth != ScrubDepth::Nothing

@@ -247,8 +247,8 @@ async fn a_start_without_the_archive_forgets_no_damage() {
     for saved in [unfinished, encode(&scrub)] {
         let mut resumed = ArchiveScrub::resume(&without_archive.store, &saved);
         assert!(resumed.begin(&without_archive.store, false, DAY));
-        resumed.advance(&without_archive.store, &Unthrottled).await.unwrap();
-        assert!(resumed.problem().is_some());
+        resumed.advance(&without_archive.store, &Unthrottled).await.unwrap_err();
+        assert!(resumed.problem().unwrap().contains("archive: 1 "));
     }
 }
 
@@ -260,7 +260,10 @@ async fn an_archived_version_returns_under_another_key_with_files_of_its_own() {
     fixture.put(&bucket, "renamed", b"new").await;
     let entries = trash.list(bucket.record.id, "", None, 1).await.unwrap();
     let sender = crate::store::file_tasks::TaskSender::root();
-    trash.put_back_as(&bucket, &name("renamed"), &entries[0].version, &sender).await.unwrap();
+    let (key, entry) = (name("renamed"), &entries[0].version);
+    trash.put_back_as(&bucket, &key, (entry, None), &sender).await.unwrap_err();
+    let retrieved = trash.retrieve_for(&bucket, &key, entry).await.unwrap();
+    trash.put_back_as(&bucket, &key, (entry, retrieved), &sender).await.unwrap();
     settle(&fixture).await;
     assert_eq!((remote.objects.lock().len(), fixture.files().len()), (2 * files, 0));
     empty_trash(&fixture, &bucket).await;
@@ -285,4 +288,17 @@ async fn a_batch_with_a_conflict_expires_entry_by_entry() {
     trash.delete_entries(&due, None).await.unwrap_err();
     assert_eq!(trash.expire_singly(&due).await.unwrap().entries, 2);
     assert!(!is_released(&fixture).await);
+}
+
+#[tokio::test]
+async fn a_damaged_part_on_the_volumes_does_not_stand_in_for_an_archived_one() {
+    let (fixture, bucket, _) = with_archived_object().await;
+    let (trash, sender) = (fixture.store.trash(), crate::store::file_tasks::TaskSender::root());
+    fixture.delete(&bucket, "key").await;
+    let entry = &trash.list(bucket.record.id, "", None, 1).await.unwrap()[0].version;
+    let retrieved = trash.retrieve_for(&bucket, &name("first"), entry).await.unwrap();
+    trash.put_back_as(&bucket, &name("first"), (entry, retrieved), &sender).await.unwrap();
+    std::fs::write(&fixture.files()[0].1, "damage").unwrap();
+    let refusal = trash.retrieve_for(&bucket, &name("second"), entry).await;
+    assert!(matches!(refusal, Err(crate::store::UpdateError::Refused(_))));
 }

@@ -252,6 +252,11 @@ impl<'a> ArchiveQueue<'a> {
         }
     }
 
+    /// Fails if no archive is configured.
+    pub(crate) fn require_settings(self) -> Result<(), Error> {
+        self.store.archive().map(drop)
+    }
+
     /// Checks whether the archive can be listed and read, if there is one.
     ///
     /// # Errors
