@@ -298,11 +298,17 @@ impl Transaction {
     /// Returns whether the transaction may add rows. Rows with an expected revision already exist. Rows of
     /// `system` do not count: they only accompany other rows.
     pub fn adds_rows(&self) -> bool {
+        self.adds_rows_besides(|_| false)
+    }
+
+    /// The same, without the rows that are exempt.
+    #[doc(hidden)]
+    pub fn adds_rows_besides(&self, is_exempt: impl Fn(&RowKey) -> bool) -> bool {
         let exists = |key: &RowKey| {
             self.expects.iter().any(|expect| matches!(expect, Expect::Revision(known, _) if known == key))
         };
         self.writes.iter().any(|write| match write {
-            Write::Row(key, _) => key.family() != ColumnFamily::System && !exists(key),
+            Write::Row(key, _) => key.family() != ColumnFamily::System && !exists(key) && !is_exempt(key),
             Write::Event(..) | Write::Inline(..) => true,
             Write::Delete(_)
             | Write::AddUsage(..)

@@ -81,8 +81,8 @@ impl<'a> IdentityStore<'a> {
     /// must read the rows again. Only transactions that add rows need free disk space, so permissions can be
     /// revoked on full disks.
     pub async fn commit(self, transaction: Transaction) -> Result<bool, Error> {
-        // The first use of a link adds a row, which a standby and a full disk must allow.
-        if transaction.adds_rows() && transaction.changed_rows().any(|row| !is_link_use(row)) {
+        // The first use of a link adds a row, which a standby and a full disk must allow. So can the revocation of a user.
+        if transaction.adds_rows_besides(|row| is_link_use(row) || identity::is_login(row)) {
             self.store.check_room()?;
         }
         self.store.try_commit(transaction).await

@@ -198,6 +198,12 @@ pub fn logins(account: AccountId) -> RowKey {
     key(Kind::Login, Some(account), &[])
 }
 
+/// Returns whether a row is the login of a user. Each user has at most one.
+#[doc(hidden)]
+pub fn is_login(row: &RowKey) -> bool {
+    row.family == ColumnFamily::Identity && row.bytes.first() == Some(&(Kind::Login as u8))
+}
+
 /// Returns the key of the password policy of an account.
 pub fn password_policy(account: AccountId) -> RowKey {
     key(Kind::PasswordPolicy, Some(account), &[])
