@@ -78,6 +78,7 @@ impl World<'_> {
         self.resume_jobs(|job| job == "reclaim")?;
         let restore = self.command(0, "POST", "backup-restores", &request)?;
         (self.model.names[slot], self.model.buckets[slot]) = (Some(bucket.name.clone()), Some(bucket));
+        self.model.deleted[slot] = None;
         self.finish_restore(slot, &restore).map(|()| true)
     }
 

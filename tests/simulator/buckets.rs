@@ -88,6 +88,7 @@ impl World<'_> {
             bucket.copy = Some(self.replicate(&name)?);
         }
         (self.model.buckets[slot], self.model.names[slot]) = (Some(bucket), Some(name));
+        self.model.deleted[slot] = None;
         self.note_state(slot);
         Ok(true)
     }
@@ -144,6 +145,8 @@ impl World<'_> {
         let Some(name) = self.model.buckets[slot].as_ref().map(|bucket| bucket.name.clone()) else {
             return Ok(false);
         };
+        self.note_state(slot);
+        self.model.deleted[slot] = self.model.buckets[slot].clone();
         self.model.replace_objects(slot, Objects::new(), None);
         self.model.buckets[slot] = None;
         self.remove_bucket(&name).map(|()| true)

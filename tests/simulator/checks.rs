@@ -359,7 +359,12 @@ fn check_documents(site: &Site, bucket: &Bucket) -> Result<(), String> {
 
 /// Checks that a bucket without versions counts the content of its objects, and their large metadata.
 fn check_usage(site: &Site, bucket: &Bucket) -> Result<(), String> {
-    if !bucket.settings.has_quota || !matches!(bucket.settings.kind, BucketKind::Plain | BucketKind::Team) {
+    // The parts of open uploads count too.
+    if bucket.upload.is_some()
+        || bucket.has_stray_upload
+        || !bucket.settings.has_quota
+        || !matches!(bucket.settings.kind, BucketKind::Plain | BucketKind::Team)
+    {
         return Ok(());
     }
     let note = |key: &str| {
@@ -376,7 +381,7 @@ fn check_usage(site: &Site, bucket: &Bucket) -> Result<(), String> {
     })
 }
 
-fn check_health(site: &Site) -> Result<(), String> {
+pub fn check_health(site: &Site) -> Result<(), String> {
     let status = site.ask("status")?;
     ensure(status["healthy"] == true, || format!("a site stays unhealthy: {}", status["reasons"]))
 }

@@ -9,6 +9,7 @@ use crate::model::Access;
 use crate::model::Bucket;
 use crate::model::KEYS;
 use crate::model::Object;
+use crate::model::OpenUpload;
 use crate::model::Piece;
 use crate::model::Validity;
 use crate::step::Link;
@@ -156,6 +157,20 @@ impl World<'_> {
         part: impl Fn(&str) -> Reply,
         completes: bool,
     ) -> Result<Reply, String> {
+        let (upload, parts) = self.begin_upload(client, path, part)?;
+        success(self.repeat(|| match completes {
+            true => client.request("POST", &upload).body(parts.as_str()).send(),
+            false => client.delete(&upload),
+        }))
+    }
+
+    /// Creates a multipart upload with one part. Returns the target and the body of its completion.
+    fn begin_upload(
+        &self,
+        client: &Client,
+        path: &str,
+        part: impl Fn(&str) -> Reply,
+    ) -> Result<(String, String), String> {
         let created = success(self.repeat(|| client.request("POST", &format!("{path}?uploads")).send()))?;
         let upload = format!("{path}?uploadId={}", elements(&created, "UploadId")[0]);
         let part = success(self.repeat(|| part(&format!("{upload}&partNumber=1"))))?;
@@ -163,10 +178,21 @@ impl World<'_> {
         let parts = format!(
             "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part></CompleteMultipartUpload>"
         );
-        success(self.repeat(|| match completes {
-            true => client.request("POST", &upload).body(parts.as_str()).send(),
-            false => client.delete(&upload),
-        }))
+        Ok((upload, parts))
+    }
+
+    /// Completes the open upload of a bucket, or begins one that stays open during the next steps.
+    pub fn continue_upload(&mut self, slot: usize, key: &'static str, piece: Piece) -> Played {
+        let Some(bucket) = &mut self.model.buckets[slot] else { return Ok(false) };
+        let (path, client) = (format!("/{}/{key}", bucket.name), self.sites[0].client());
+        if let Some(OpenUpload { key, piece, completion: (target, parts) }) = bucket.upload.take() {
+            self.send(|root| root.request("POST", &target).body(parts.as_str()).send())?;
+            self.set_object(slot, key, piece);
+        } else {
+            let completion = self.begin_upload(&client, &path, |part| client.put(part, piece.bytes()))?;
+            self.model.buckets[slot].as_mut().unwrap().upload = Some(OpenUpload { key, piece, completion });
+        }
+        Ok(true)
     }
 
     /// Sends PUTs at the same time. The key gets the body of one that succeeded, and only one of them can create it.

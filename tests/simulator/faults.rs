@@ -216,6 +216,7 @@ impl World<'_> {
 
     /// Mends all links, resumes all jobs, completes the changes of volumes, and lets the scrub find damaged files.
     pub fn end_faults(&mut self) -> Result<(), String> {
+        self.make_room();
         self.cables().for_each(Cable::mend);
         self.resume_jobs(|_| true)?;
         for site in 0..self.sites.len() {
@@ -224,8 +225,11 @@ impl World<'_> {
             if std::mem::take(&mut self.sites[site].is_damaged) {
                 self.run_job(site, "scrub")?;
                 self.command(site, "POST", "jobs/repair/start", &Value::Null)?;
-                // The status asks for a second scrub after the repair.
+                // The status asks for a second scrub after the repair, and a third if a replica was rebuilt during that.
                 self.run_job(site, "scrub")?;
+                if self.sites[site].ask("status")?["reasons"].to_string().contains("job start scrub") {
+                    self.run_job(site, "scrub")?;
+                }
             }
         }
         Ok(())

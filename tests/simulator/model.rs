@@ -78,6 +78,10 @@ pub struct Bucket {
     pub copy: Option<String>,
     /// Key and id of the version that the last write has added, and the objects without it.
     pub last_version: Option<(&'static str, String, Objects)>,
+    /// The multipart upload that has its part, and waits for its completion.
+    pub upload: Option<OpenUpload>,
+    /// `true` if a former primary still has an upload that its promotion has ended for the client.
+    pub has_stray_upload: bool,
     /// The content that each file had before its last change, if that was a save.
     pub earlier: Objects,
     /// Ids of the versions that were deleted since its last restore.
@@ -88,6 +92,14 @@ pub struct Bucket {
     pub was_emptied: bool,
     /// Times in RFC 3339 with the objects that the bucket had then, oldest first.
     pub history: Vec<(String, Objects)>,
+}
+
+#[derive(Debug, Clone)]
+pub struct OpenUpload {
+    pub key: &'static str,
+    pub piece: Piece,
+    /// Target and body of the request that completes it.
+    pub completion: (String, String),
 }
 
 /// A way in which a user may list all buckets.
@@ -132,6 +144,8 @@ pub struct ShareLink {
 #[derive(Debug, Default)]
 pub struct Model {
     pub buckets: [Option<Bucket>; SLOTS],
+    /// The bucket that each slot had before it was deleted, unless it has had another one since.
+    pub deleted: [Option<Bucket>; SLOTS],
     /// The name that each slot had last. A new bucket takes it again.
     pub names: [Option<String>; SLOTS],
     /// The folder of the last backup, and the buckets in it.
@@ -188,6 +202,8 @@ impl Bucket {
             documents: BTreeMap::new(),
             copy: None,
             last_version: None,
+            upload: None,
+            has_stray_upload: false,
             earlier: Objects::new(),
             deleted_versions: Vec::new(),
             forgotten: None,

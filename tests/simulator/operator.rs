@@ -6,6 +6,7 @@ use futures_util::FutureExt as _;
 use serde_json::Value;
 use serde_json::json;
 
+use crate::checks::check_health;
 use crate::database::Database;
 use crate::faults::Stop;
 use crate::model::Bucket;
@@ -52,6 +53,19 @@ impl World<'_> {
         let bucket = self.model.buckets[slot].as_mut().unwrap();
         (bucket.earlier, bucket.deleted_versions) = Default::default();
         self.model.replace_objects(slot, objects, None);
+        self.finish_restore(slot, &restore).map(|()| true)
+    }
+
+    /// Restores a deleted bucket to the time of its last state.
+    pub fn undelete_bucket(&mut self, slot: usize) -> Played {
+        let deleted = self.model.deleted[slot]
+            .take()
+            .filter(|bucket| bucket.settings.has_trash && self.can_restore(bucket));
+        let Some(bucket) = deleted else { return Ok(false) };
+        let time = &bucket.history.last().unwrap().0;
+        let restore =
+            self.command(0, "POST", &format!("buckets/{}/restores", bucket.name), &json!({ "to": time }))?;
+        self.model.buckets[slot] = Some(Bucket { was_emptied: bucket.was_emptied, ..bucket.restored() });
         self.finish_restore(slot, &restore).map(|()| true)
     }
 
@@ -166,6 +180,7 @@ impl World<'_> {
             // A version that waits for its copy expires on the day after its arrival.
             self.end_faults()?;
             self.time.until(|| require(self.sites[0].ask("replication-targets")?, is_replicated))?;
+            self.time.until(|| check_health(&self.sites[0]))?;
             self.time.pass(DAY);
         }
         self.settle()?;
@@ -284,6 +299,10 @@ impl World<'_> {
 
     fn swap_sites(&mut self) -> Result<(), String> {
         self.sites.swap(0, 1);
+        // A promotion ends open uploads.
+        for bucket in self.model.buckets.iter_mut().flatten() {
+            bucket.has_stray_upload |= bucket.upload.take().is_some();
+        }
         self.sites[1].cable.mend();
         self.command(0, "PUT", "site/standby", &json!({ "url": self.sites[1].cable.url() })).map(drop)
     }

@@ -47,7 +47,7 @@ macro_rules! features {
 
 features! {
     Archive Backups Chores CutLinks DiskFaults Drive Encryption Events Identities Jobs Kills Lifecycle Links Migration PostgreSql
-    Races Replication Settings Standby Teams Trash Versioning Packs Volumes WrongClock BadDay
+    Races Replication Settings Standby Teams Trash Versioning Packs Volumes WrongClock BadDay FullDisks
 }
 
 pub struct Plan {
@@ -198,7 +198,7 @@ impl Generator {
         let (step, needs) = match if is_bad_day {
             TROUBLE.start + self.below(TROUBLE.len())
         } else {
-            self.below(1240)
+            self.below(1310)
         } {
             0..450 => (Step::Write(slot, self.sender(), self.write(key)), None),
             450..480 => (Step::Chores(1 + self.below(40)), Some(F::Chores)),
@@ -267,6 +267,9 @@ impl Generator {
             }
             1073..1088 => (Step::RestoreVersion(slot), Some(F::Drive)),
             1088..1223 => (Step::PassSecond, None),
+            1223..1263 => (Step::ContinueUpload(slot, key, self.piece()), None),
+            1263..1281 => (Step::UndeleteBucket(slot), Some(F::Trash)),
+            1281..1293 => (Step::FillVolumes { site }, Some(F::FullDisks)),
             _ => (Step::Settle, None),
         };
         needs.is_none_or(|feature| self.features.contains(&feature)).then_some(step)

@@ -373,3 +373,16 @@ fn the_standby_gets_an_object_back_whose_deletion_an_election_has_undone() {
     has_status(1, 200).unwrap();
     time.until(is_healthy).unwrap();
 }
+
+#[test]
+#[cfg(feature = "failpoints")]
+fn a_user_is_revoked_while_the_disks_are_full() {
+    let Some(clock) = TestClock::take() else { return };
+    let (time, features) = (Time::new(clock), BTreeSet::new());
+    let world = World::start(&time, &features).unwrap();
+    assert!(world.fill_volumes(0));
+    let (site, ann) = (&world.sites[0], world.model.keys_of("ann").next().unwrap());
+    assert_eq!(site.client().put("/bucket", "").status, 507);
+    assert_eq!(site.admin_client().delete("/admin/v1/users/ann?only_access=true").status, 204);
+    assert_eq!(world.client_of(site, ann).get("/").code(), "InvalidAccessKeyId");
+}

@@ -1,5 +1,6 @@
 //! One server in this process, its directories, and the link on which other servers reach it.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::Path;
@@ -36,6 +37,7 @@ pub struct Site {
     pub is_damaged: bool,
     /// The fate of the last volume, while it is absent.
     pub absence: Option<Absence>,
+    pub is_full: Cell<bool>,
     /// The volume that is being drained.
     pub drained: Option<PathBuf>,
     /// Number of volumes that it has had.
@@ -79,6 +81,7 @@ impl Site {
             directory,
             is_damaged: false,
             absence: None,
+            is_full: Cell::new(false),
             drained: None,
             volume_count: volumes,
             paused_jobs,
@@ -196,6 +199,17 @@ impl Site {
     pub fn mount_volume(&self) {
         let (volume, absent) = self.last_volume();
         std::fs::rename(absent, volume).unwrap();
+    }
+
+    /// Makes the volumes report that they have no free inode, or ends that. Their files can still be written.
+    pub fn set_full(&self, is_full: bool) {
+        #[cfg(feature = "failpoints")]
+        for volume in &self.config.storage.volumes {
+            use holdall_core::sys::failpoint;
+            let action = is_full.then_some(failpoint::Action::Error);
+            failpoint::set(&format!("sys::disk::inodes::{}", volume.display()), action);
+        }
+        self.is_full.set(is_full);
     }
 
     /// Returns the part files on the volumes.

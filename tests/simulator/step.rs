@@ -98,6 +98,8 @@ pub enum Step {
     Race(usize, &'static str, [Piece; 3], bool),
     Save(usize, &'static str, Piece, Program),
     RestoreVersion(usize),
+    /// Sends the part of a multipart upload, or completes the one that is open.
+    ContinueUpload(usize, &'static str, Piece),
     /// Moves a folder to the name of the other one.
     MoveFolder(usize, Sender, usize),
     /// Deletes the version that the last write to a bucket has added.
@@ -118,6 +120,8 @@ pub enum Step {
     RestoreToTime(usize, usize),
     /// Brings back a deleted object from the trash.
     Undelete(usize, &'static str),
+    /// Brings back a deleted bucket from the trash.
+    UndeleteBucket(usize),
     EmptyTrash(usize),
     /// With `true`, the backup goes to the target of the last one.
     BackUp(bool),
@@ -152,6 +156,9 @@ pub enum Step {
     /// Makes the server stop in the next backup, restore, migration or handover, after this time of the machine.
     InterruptCommand {
         millis: u64,
+    },
+    FillVolumes {
+        site: usize,
     },
     /// Deletes the metadata of a volume while its server is stopped.
     LoseReplica {
@@ -207,6 +214,29 @@ impl Write {
 }
 
 impl Step {
+    /// Returns whether the step can fail on full disks in another way than with the status 507.
+    pub const fn needs_space(&self) -> bool {
+        use Step as S;
+        match self {
+            S::Write(_, sender, _) => matches!(sender, Sender::Console),
+            S::DeleteVersion(_)
+            | S::DeleteBucket(_)
+            | S::EmptyTrash(_)
+            | S::ContinueUpload(..)
+            | S::Save(..) => false,
+            S::ChangeUser(..)
+            | S::SetMember(..)
+            | S::CreateLink(..)
+            | S::RevokeLink(_)
+            | S::Configure(..) => false,
+            S::Restart { .. } | S::Kill { .. } | S::Cut(_) | S::DamageFile { .. } | S::FillVolumes { .. } => {
+                false
+            }
+            S::PauseJob(_) | S::StartJob(_) | S::Pack | S::PassSecond | S::PassSeconds => false,
+            _ => true,
+        }
+    }
+
     /// Returns the name of the kind of step.
     pub fn name(&self) -> String {
         let text = match self {

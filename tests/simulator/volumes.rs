@@ -1,6 +1,7 @@
 //! The steps that change the volumes of a site. Faults hit only the last volume, and the others are added and drained.
 
 use std::path::Path;
+use std::time::Duration;
 
 use serde_json::Value;
 use serde_json::json;
@@ -31,6 +32,28 @@ impl World<'_> {
     pub fn lose_volume(&mut self, site: usize, absence: Absence) -> bool {
         let applies = self.has_redundancy(site) && self.sites[site].absence.is_none();
         applies.then(|| self.sites[site].unmount_volume(absence)).is_some()
+    }
+
+    /// Fills the volumes of a site. They stay full until a request gets 507, or a step needs space.
+    pub fn fill_volumes(&self, site: usize) -> bool {
+        let Some(site) = self.sites.get(site).filter(|site| site.database.is_none()) else { return false };
+        site.set_full(true);
+        self.await_space_check();
+        true
+    }
+
+    /// Frees space on all sites. Returns whether one was full.
+    pub fn make_room(&self) -> bool {
+        let was_full = self.sites.iter().any(|site| site.is_full.get());
+        if was_full {
+            self.sites.iter().for_each(|site| site.set_full(false));
+            self.await_space_check();
+        }
+        was_full
+    }
+
+    fn await_space_check(&self) {
+        (0..3).for_each(|_| self.time.pass(Duration::from_secs(4)));
     }
 
     pub fn lose_replica(&mut self, site: usize) -> Played {

@@ -159,11 +159,15 @@ impl<'a> World<'a> {
     }
 
     pub fn play(&mut self, step: &Step) -> Played {
+        if step.needs_space() {
+            self.make_room();
+        }
         let played = match *step {
             Step::Write(slot, sender, write) => self.write(slot, sender, write),
             Step::Race(slot, key, pieces, only_creates) => self.race(slot, key, pieces, only_creates),
             Step::Save(slot, key, piece, program) => self.save(slot, key, piece, program),
             Step::RestoreVersion(slot) => self.restore_version(slot),
+            Step::ContinueUpload(slot, key, piece) => self.continue_upload(slot, key, piece),
             Step::MoveFolder(slot, sender, from) => self.move_folder(slot, sender, from),
             Step::DeleteVersion(slot) => self.delete_version(slot),
             Step::CreateBucket(slot, settings) => self.create_bucket(slot, settings),
@@ -173,6 +177,7 @@ impl<'a> World<'a> {
             Step::SetMember(slot, user, access) => self.set_member(slot, user, access),
             Step::ChangeUser(user, change) => self.change_user(user, change),
             Step::Chores(count) => self.do_chores(count),
+            Step::UndeleteBucket(slot) => self.undelete_bucket(slot),
             Step::Undelete(slot, key) => self.undelete(slot, key),
             Step::CompareReplica(slot) => self.compare_replica(slot),
             Step::CreateLink(slot, key) => self.create_link(slot, key),
@@ -195,6 +200,7 @@ impl<'a> World<'a> {
             Step::Restart { site } => Ok(self.sites.get_mut(site).map(Site::restart).is_some()),
             Step::Kill { site, during } => self.kill(site, during),
             Step::InterruptCommand { millis } => Ok(self.interruption.replace(millis).is_none()),
+            Step::FillVolumes { site } => Ok(self.fill_volumes(site)),
             Step::LoseReplica { site } => self.lose_replica(site),
             Step::DamageFile { site, file } => Ok(self.damage_file(site, file)),
             Step::LosePart(file) => self.lose_part(file),
@@ -261,9 +267,11 @@ impl<'a> World<'a> {
         self.send(|root| call(&root.at(console), method, &path, document))
     }
 
-    /// Repeats a request while it gets 503, as clients do. A jump of the clock can make a disk seem to hang.
+    /// Repeats a request while it gets 503, as clients do. A jump of the clock can make a disk seem to hang. After a 507, full
+    /// disks get space.
     pub fn repeat(&self, request: impl Fn() -> Reply) -> Reply {
-        let is_answered = || Some(request()).filter(|reply| reply.status != 503).ok_or_else(String::new);
+        let is_final = |reply: &Reply| reply.status != 503 && !(reply.status == 507 && self.make_room());
+        let is_answered = || Some(request()).filter(is_final).ok_or_else(String::new);
         self.time.until(is_answered).unwrap_or_else(|_| request())
     }
 }

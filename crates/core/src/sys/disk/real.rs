@@ -191,6 +191,9 @@ impl Disk for RealDisk {
     fn space(&self, path: &Path) -> io::Result<Space> {
         let stat = rustix::fs::statvfs(path)?;
         let has_inodes = has_free_inodes(stat.f_files, stat.f_favail);
+        #[cfg(feature = "failpoints")]
+        let has_inodes = has_inodes
+            && crate::sys::failpoint::hit_fallible(&format!("sys::disk::inodes::{}", path.display())).is_ok();
         Ok(Space {
             total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),
             available_bytes: if has_inodes { stat.f_bavail.saturating_mul(stat.f_frsize) } else { 0 },
