@@ -77,13 +77,14 @@ pub(super) fn check(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
         let path = database.join(name);
         let scan = scan(disk, &path).map_err(|error| Error::io("read", &path, &error))?;
         previous.follow(&scan)?;
-        if let (Some(first), Some(expected)) = (scan.first, previous.end_of_needed)
-            && first > expected
+        // RocksDB continues in another log only after a write, and a start makes logs without any obsolete.
+        if let Some(first) = scan.first
+            && previous.end_of_needed.map_or(previous.has_needed, |expected| first > expected)
         {
             return Err(missing(format!("the log before {}", path.display())));
         }
         if oldest.is_some_and(|oldest| number >= oldest) {
-            previous.end_of_needed = scan.complete.or(previous.end_of_needed);
+            (previous.has_needed, previous.end_of_needed) = (true, scan.complete.or(previous.end_of_needed));
         }
         match scan.log_end() {
             LogEnd::Clean => {}
@@ -208,6 +209,8 @@ struct PreviousLogs {
     expected: Option<u64>,
     /// The same for the logs that are not obsolete.
     end_of_needed: Option<u64>,
+    /// `true` if one of them is not obsolete.
+    has_needed: bool,
     /// Log with a torn end, if no log with writes followed yet.
     torn: Option<(PathBuf, u64)>,
 }
@@ -292,9 +295,12 @@ impl Scan {
             if !matches!(block.get(at + HEADER - 1), Some(&(FULL | FIRST))) {
                 return false;
             }
-            let Some((_, payload)) = fragment(&block[*at..]) else { return false };
-            let ahead = sequences(payload).map(|(first, _)| first.wrapping_sub(self.sequence));
-            ahead.is_some_and(|ahead| ahead < SEQUENCES_MAX)
+            let Some((kind, payload)) = fragment(&block[*at..]) else { return false };
+            match sequences(payload) {
+                Some((first, _)) => first.wrapping_sub(self.sequence) < SEQUENCES_MAX,
+                // Only the end of a block leaves a write no room for its sequence number.
+                None => kind == FIRST && at + HEADER + payload.len() == BLOCK,
+            }
         };
         let found = (from..block.len()).find(begins);
         if let (Some(next), Some(at), None) = (found, self.damage, self.lost) {

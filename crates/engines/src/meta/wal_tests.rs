@@ -292,6 +292,9 @@ fn a_start_without_an_older_log_is_refused_and_works_when_it_is_back() {
                 let error = open_with(&path, durability).map(drop).unwrap_err().to_string();
                 assert!(error.contains(reason), "{error}");
             }
+            std::fs::write(path.join(log), "").unwrap();
+            let error = open(&path).map(drop).unwrap_err().to_string();
+            assert!(error.contains("the log before"), "{error}");
             std::fs::rename(&aside, path.join(log)).unwrap();
         }
         assert_eq!(found(&open(&path).unwrap()), COMMITS);
@@ -320,12 +323,18 @@ fn the_last_write_of_an_older_log_may_begin_at_the_end_of_a_block() {
         let other = db.cf_handle("other").unwrap();
         // A batch has 12 bytes before its rows. This row has a type, a key of one byte, and two lengths.
         db.put("a", vec![0; BLOCK - HEADER - 12 - 6 - left]).unwrap();
-        assert_eq!(log_end(&RealDisk, &log(directory.path())).unwrap().1, (BLOCK - left) as u64);
+        let older = log(directory.path());
+        assert_eq!(log_end(&RealDisk, &older).unwrap().1, (BLOCK - left) as u64);
         db.put_cf(other, "b", "last").unwrap();
         db.flush_cf(other).unwrap();
         db.put("c", "in the next log").unwrap();
         drop(db);
         check(&RealDisk, directory.path()).unwrap_or_else(|error| panic!("with {left} bytes: {error}"));
+
+        let (mut bytes, mut scan) = (read_file(&RealDisk, &older).unwrap(), Scan::default());
+        bytes[100] ^= 1;
+        (0..).zip(bytes.chunks(BLOCK)).for_each(|(number, block)| scan.block(number * BLOCK as u64, block));
+        assert!(matches!(scan.log_end(), LogEnd::Lost { .. }), "damage before a write with {left} bytes");
     }
 }
 
