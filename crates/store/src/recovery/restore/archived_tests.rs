@@ -291,6 +291,7 @@ async fn a_batch_with_a_conflict_expires_entry_by_entry() {
 }
 
 #[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "damage from outside")]
 async fn a_damaged_part_on_the_volumes_does_not_stand_in_for_an_archived_one() {
     let (fixture, bucket, _) = with_archived_object().await;
     let (trash, sender) = (fixture.store.trash(), crate::store::file_tasks::TaskSender::root());

@@ -207,18 +207,20 @@ impl Trash<'_> {
         if PastVersion::of(entry).check_archived((bucket.record.id, key.as_str())).is_ok() {
             return Ok(None);
         }
-        let retrieve = async {
-            let parts = self.store.archive_queue().retrieve(&entry.record, &Unthrottled).await?;
-            for blob in parts.iter().flat_map(|parts| &parts.shared) {
-                read_whole(self.store, *blob, &Unthrottled).await?;
-            }
-            Ok(parts)
+        let refusal = |reason: &str, error| match error {
+            Error::Damaged { .. } => UpdateError::Refused(reason.to_owned()),
+            error => UpdateError::Store(error),
         };
-        match Box::pin(retrieve).await {
-            Ok(None) => Err(UpdateError::Refused(HAS_CHANGED.to_owned())),
-            Err(Error::Damaged { .. }) => Err(UpdateError::Refused("its content is damaged".to_owned())),
-            retrieved => Ok(retrieved?),
+        let retrieved = Box::pin(self.store.archive_queue().retrieve(&entry.record, &Unthrottled)).await;
+        let parts = retrieved.map_err(|error| refusal("its archived content is damaged", error))?;
+        let parts = parts.ok_or_else(|| UpdateError::Refused(HAS_CHANGED.to_owned()))?;
+        for blob in &parts.shared {
+            let reason = "a copy of it on the volumes is damaged; the archive is not affected, so delete that copy and try again";
+            Box::pin(read_whole(self.store, *blob, &Unthrottled))
+                .await
+                .map_err(|error| refusal(reason, error))?;
         }
+        Ok(Some(parts))
     }
 
     /// Makes the content of an entry the object of a key. With versioning, it becomes a new version. Retrieved content is archived
