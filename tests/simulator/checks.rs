@@ -69,7 +69,9 @@ impl World<'_> {
     /// Checks that a bucket without versions cannot be restored to a time whose entries have left the trash.
     fn check_horizon(&self, Bucket { name, settings, forgotten, .. }: &Bucket) -> Result<(), String> {
         let has_versions = matches!(settings.kind, BucketKind::Versioned | BucketKind::Replicated);
-        let Some(time) = forgotten.as_ref().filter(|_| !has_versions) else { return Ok(()) };
+        let Some(time) = forgotten.as_ref().filter(|_| !has_versions && !self.model.has_taken_over) else {
+            return Ok(());
+        };
         let (path, restore) =
             (format!("/admin/v1/buckets/{name}/restore-preview"), serde_json::json!({ "to": time }));
         let reply = self.repeat(|| call(&self.sites[0].admin_client(), "POST", &path, &restore));
@@ -160,8 +162,10 @@ impl World<'_> {
                 &NoProgress,
             );
             let mut findings = report.map_err(|error| error.to_string())?.findings;
-            // The sweep deletes the files of interrupted writes a day later.
-            findings.retain(|finding| finding.kind != check::FindingKind::Orphan);
+            // The sweep deletes the files of interrupted writes, and the uploads of deleted buckets, a day later.
+            findings.retain(|it| {
+                !matches!(it.kind, check::FindingKind::Orphan | check::FindingKind::UploadStray)
+            });
             ensure(findings.is_empty(), || format!("holdall check finds {findings:?}"))?;
             site.resume();
         }

@@ -9,6 +9,7 @@ use serde_json::Value;
 use crate::cable::Cable;
 use crate::clients::put;
 use crate::model::Bucket;
+use crate::model::BucketKind;
 use crate::model::EXPIRING;
 use crate::model::Object;
 use crate::model::Piece;
@@ -161,9 +162,11 @@ impl World<'_> {
             self.sites[0].resume();
         }
         (0..8).for_each(|_| self.time.pass(Duration::from_secs(8)));
-        // The model knows neither when such an object expires, nor its place in a restore to a time. A replication target refuses
-        // version ids from the future.
-        let is_simple = |bucket: &Bucket| !bucket.settings.has_trash && (days < 0 || bucket.copy.is_none());
+        // The model knows neither when such an object or an entry of the trash expires, nor their place in a restore to a time. A
+        // replication target refuses version ids from the future.
+        let is_simple = |Bucket { settings, copy, .. }: &Bucket| {
+            !settings.has_trash && settings.kind != BucketKind::Team && (days < 0 || copy.is_none())
+        };
         if !key.starts_with(EXPIRING) && self.model.buckets[slot].as_ref().is_some_and(is_simple) {
             self.write(slot, Sender::Root, Write::Put(key, piece))?;
         }

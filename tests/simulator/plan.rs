@@ -189,17 +189,24 @@ impl Generator {
 
     /// Returns `None` in place of a step that needs another feature.
     fn step(&self) -> Option<Step> {
-        use Feature as F;
         if self.below(2) == 0 {
             self.focus.set((self.below(SLOTS), self.pick(&KEYS)));
         }
-        let ((slot, key), site, user) = (self.focus.get(), self.below(2), self.pick(&USERS));
-        let is_bad_day = self.features.contains(&F::BadDay) && self.below(4) == 0;
-        let (step, needs) = match if is_bad_day {
-            TROUBLE.start + self.below(TROUBLE.len())
-        } else {
-            self.below(1310)
-        } {
+        let (site, user) = (self.below(2), self.pick(&USERS));
+        let is_bad_day = self.features.contains(&Feature::BadDay) && self.below(4) == 0;
+        let (step, needs) =
+            match if is_bad_day { TROUBLE.start + self.below(TROUBLE.len()) } else { self.below(1310) } {
+                number if TROUBLE.contains(&number) => self.trouble(number, site),
+                number => self.routine(number, site, user),
+            };
+        needs.is_none_or(|feature| self.features.contains(&feature)).then_some(step)
+    }
+
+    /// Returns the step with a number outside [`TROUBLE`], and the feature that it needs.
+    fn routine(&self, number: usize, site: usize, user: &'static str) -> (Step, Option<Feature>) {
+        use Feature as F;
+        let (slot, key) = self.focus.get();
+        match number {
             0..450 => (Step::Write(slot, self.sender(), self.write(key)), None),
             450..480 => (Step::Chores(1 + self.below(40)), Some(F::Chores)),
             480..495 => (Step::Undelete(slot, key), Some(F::Trash)),
@@ -225,6 +232,25 @@ impl Generator {
             740..765 => (Step::CreateLink(slot, key), Some(F::Links)),
             765..768 => (Step::RevokeLink(slot), Some(F::Links)),
             768..800 => (Step::RestoreToTime(slot, self.below(12)), Some(F::Trash)),
+            1028..1033 => (Step::PassDays, None),
+            1033..1073 => {
+                let program = self.pick(&[Program::Word, Program::Rsync, Program::Vim, Program::Deleting]);
+                (Step::Save(slot, key, self.piece(), program), Some(F::Drive))
+            }
+            1073..1088 => (Step::RestoreVersion(slot), Some(F::Drive)),
+            1088..1223 => (Step::PassSecond, None),
+            1223..1263 => (Step::ContinueUpload(slot, key, self.piece()), None),
+            1263..1281 => (Step::UndeleteBucket(slot), Some(F::Trash)),
+            1281..1293 => (Step::FillVolumes { site }, Some(F::FullDisks)),
+            _ => (Step::Settle, None),
+        }
+    }
+
+    /// The same for a number within it.
+    fn trouble(&self, number: usize, site: usize) -> (Step, Option<Feature>) {
+        use Feature as F;
+        let (slot, key) = self.focus.get();
+        match number {
             800..806 => (Step::EmptyTrash(slot), Some(F::Trash)),
             806..816 => (Step::BackUp(self.below(4) > 0), Some(F::Backups)),
             816..824 => (Step::RotateKey, Some(F::Encryption)),
@@ -257,21 +283,7 @@ impl Generator {
             }
             999..1003 => (Step::PassSeconds, None),
             1003..1006 => (Step::LoseReplica { site }, Some(F::DiskFaults)),
-            1006..1028 => {
-                (Step::InterruptCommand { millis: self.pick(&[0, 3, 10, 30, 100]) }, Some(F::Kills))
-            }
-            1028..1033 => (Step::PassDays, None),
-            1033..1073 => {
-                let program = self.pick(&[Program::Word, Program::Rsync, Program::Vim, Program::Deleting]);
-                (Step::Save(slot, key, self.piece(), program), Some(F::Drive))
-            }
-            1073..1088 => (Step::RestoreVersion(slot), Some(F::Drive)),
-            1088..1223 => (Step::PassSecond, None),
-            1223..1263 => (Step::ContinueUpload(slot, key, self.piece()), None),
-            1263..1281 => (Step::UndeleteBucket(slot), Some(F::Trash)),
-            1281..1293 => (Step::FillVolumes { site }, Some(F::FullDisks)),
-            _ => (Step::Settle, None),
-        };
-        needs.is_none_or(|feature| self.features.contains(&feature)).then_some(step)
+            _ => (Step::InterruptCommand { millis: self.pick(&[0, 3, 10, 30, 100]) }, Some(F::Kills)),
+        }
     }
 }
