@@ -80,7 +80,7 @@ pub struct Bucket {
     pub last_version: Option<(&'static str, String, Objects)>,
     /// The multipart upload that has its part, and waits for its completion.
     pub upload: Option<OpenUpload>,
-    /// `true` if a former primary still has an upload that its promotion has ended for the client.
+    /// `true` if a site may still have an upload that the client has given up.
     pub has_stray_upload: bool,
     /// The content that each file had before its last change, if that was a save.
     pub earlier: Objects,
@@ -289,6 +289,10 @@ impl Model {
             let mut objects = objects.clone();
             objects.retain(|key, _| !(settings.expires && key.starts_with(EXPIRING)));
             self.replace_objects(slot, objects, None);
+        }
+        // A team folder aborts its uploads after some days.
+        for team in self.buckets.iter_mut().flatten().filter(|it| it.settings.kind == BucketKind::Team) {
+            team.has_stray_upload |= team.upload.take().is_some();
         }
         self.end_credentials(|credential| credential.session.is_some());
     }

@@ -33,7 +33,7 @@ pub struct Site {
     pub config: Config,
     pub database: Option<Database>,
     directory: TempDir,
-    /// `true` if a file on the last volume may be damaged.
+    /// `true` if a file on the last volume may be damaged, or the status may ask for a scrub.
     pub is_damaged: bool,
     /// The fate of the last volume, while it is absent.
     pub absence: Option<Absence>,

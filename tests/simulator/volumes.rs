@@ -65,6 +65,7 @@ impl World<'_> {
         let was_there =
             std::fs::remove_dir_all(site.config.storage.volumes.last().unwrap().join("meta")).is_ok();
         site.resume();
+        site.is_damaged = true;
         Ok(was_there)
     }
 
@@ -92,6 +93,8 @@ impl World<'_> {
         let path = self.sites[site].new_volume();
         self.command(site, "POST", "volumes", &json!({ "path": path }))?;
         self.sites[site].config.storage.volumes.insert(0, path);
+        // A scrub that meets a replica while it is built has to be repeated.
+        self.sites[site].is_damaged = true;
         Ok(true)
     }
 
