@@ -58,7 +58,7 @@ impl CopyArrival {
         let mut transaction = Transaction::new();
         // The results and the position of the scrub are about the disks of the original. Its rate and its pause stay.
         if SystemRow::Job.kind().fate(self.copy) == RowFate::Copied
-            && let Some(job) = store.job_state().load(SCRUB).await?
+            && let Ok(Some(job)) = store.job_state().load(SCRUB).await
         {
             transaction.put(keys::job(SCRUB), &Job { cursor: Vec::new(), last_finished: None, ..job });
         }
