@@ -77,7 +77,7 @@ pub(super) fn check(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
         let path = database.join(name);
         let scan = scan(disk, &path).map_err(|error| Error::io("read", &path, &error))?;
         previous.follow(&scan)?;
-        // RocksDB continues in another log only after a write, and a start makes logs without any obsolete.
+        // RocksDB switches to another log only after a write, and a start makes empty logs obsolete.
         if let Some(first) = scan.first
             && previous.end_of_needed.map_or(previous.has_needed, |expected| first > expected)
         {
