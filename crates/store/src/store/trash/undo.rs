@@ -215,7 +215,7 @@ impl Trash<'_> {
         let parts = retrieved.map_err(|error| refusal("its archived content is damaged", error))?;
         let parts = parts.ok_or_else(|| UpdateError::Refused(HAS_CHANGED.to_owned()))?;
         for blob in &parts.shared {
-            let reason = "a copy of it on the volumes is damaged; the archive is not affected, so delete that copy and try again";
+            let reason = "a copy of it on the volumes is damaged; the archive may still have it intact, so do not empty the trash";
             Box::pin(read_whole(self.store, *blob, &Unthrottled))
                 .await
                 .map_err(|error| refusal(reason, error))?;
