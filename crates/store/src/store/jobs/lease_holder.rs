@@ -61,10 +61,10 @@ impl LeaseHolder {
             return Ok(LeaseOutcome::Held);
         }
         let began = timer::now();
-        // After an error, the lease may be lost.
         self.is_asking = true;
         let outcome = self.renew().await;
         self.is_asking = false;
+        // After an error, the lease may be lost.
         let outcome = outcome.inspect_err(|_| self.renewed = None)?;
         let was_held = self.is_held();
         self.renewed = (outcome != LeaseOutcome::Taken).then_some(began);
