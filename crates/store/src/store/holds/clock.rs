@@ -34,6 +34,11 @@ pub(super) struct ClockWatch {
     saved: Timestamp,
 }
 
+/// Returns the length of the hold after a jump.
+fn hold_for(seconds: i64) -> Duration {
+    Duration::from_secs(seconds.unsigned_abs()).min(IMPLAUSIBLE_JUMP) / JUMP_PER_HOLD
+}
+
 impl Holds<'_> {
     /// Begins to watch the clock, from the last time that a server has recorded.
     pub async fn watch_clock(self) -> Result<(), Error> {
@@ -81,25 +86,30 @@ impl Holds<'_> {
     }
 
     /// Places the hold for a jump. The correction of a fast clock ends its hold. That of a slow one is a jump of its own, because
-    /// what was written meanwhile seems old from then on.
+    /// what was written meanwhile seems old from then on. The holds of earlier jumps keep the real time that they have left.
     pub(super) async fn note_jump(self, from: Timestamp, to: Timestamp) -> Result<(), Error> {
         let jump = to.as_secs() as i64 - from.as_secs() as i64;
         self.change(|holds| {
-            let earlier =
-                holds.extract_if(.., |hold| matches!(hold.cause, HoldCause::ClockJump { .. })).last();
-            let seconds = match earlier.map(|hold| hold.cause) {
-                Some(HoldCause::ClockJump { seconds, until }) if until > from && seconds > 0 && jump < 0 => {
-                    seconds + jump
-                }
-                Some(HoldCause::ClockJump { seconds, until }) if until > to && seconds.abs() > jump.abs() => {
-                    return holds.push(self.new_hold(HoldCause::ClockJump { seconds, until }));
+            holds.retain_mut(|hold| {
+                let HoldCause::ClockJump { seconds, until } = &mut hold.cause else { return true };
+                // Another server may have noticed the same jump, and moved the time already.
+                *until = to.plus(until.since(from).min(hold_for(*seconds)));
+                *until > to
+            });
+            let last = holds.iter().enumerate().rev().find_map(|(index, hold)| match hold.cause {
+                HoldCause::ClockJump { seconds, .. } => Some((index, seconds)),
+                _ => None,
+            });
+            let seconds = match last {
+                Some((index, ahead)) if ahead > 0 && jump < 0 => {
+                    holds.remove(index);
+                    ahead + jump
                 }
                 _ => jump,
             };
-            let length = Duration::from_secs(seconds.unsigned_abs());
-            if length >= JUMP_MIN {
-                let until = to.plus(length.min(IMPLAUSIBLE_JUMP) / JUMP_PER_HOLD);
-                holds.push(self.new_hold(HoldCause::ClockJump { seconds, until }));
+            if seconds.unsigned_abs() >= JUMP_MIN.as_secs() {
+                holds
+                    .push(self.new_hold(HoldCause::ClockJump { seconds, until: to.plus(hold_for(seconds)) }));
             }
         })
         .await?;

@@ -73,6 +73,32 @@ async fn the_correction_of_a_slow_clock_is_held() {
 }
 
 #[tokio::test]
+async fn later_jumps_neither_shorten_nor_lengthen_a_hold() {
+    let Some(clock) = TestClock::take() else { return };
+    let fixture = Fixture::new(1, 1);
+    let (holds, now, past) = (fixture.store.holds(), fixture.store.now(), Timestamp::from_secs(1));
+    let future = now.plus(100 * HOUR);
+    for (from, to) in [(now, past), (past, now), (now, future), (future, now)] {
+        holds.note_jump(from, to).await.unwrap();
+    }
+    clock.advance(23 * HOUR);
+    assert!(holds.is_held("trash").await.unwrap());
+    clock.advance(2 * HOUR);
+    assert!(!holds.is_held("trash").await.unwrap());
+}
+
+#[tokio::test]
+async fn a_jump_that_two_servers_notice_has_one_length() {
+    let Some(clock) = TestClock::take() else { return };
+    let fixture = Fixture::new(1, 1);
+    for _ in 0..2 {
+        fixture.store.holds().note_jump(Timestamp::from_secs(1), fixture.store.now()).await.unwrap();
+    }
+    clock.advance(25 * HOUR);
+    assert!(!fixture.store.holds().is_held("trash").await.unwrap());
+}
+
+#[tokio::test]
 async fn a_server_that_learns_of_a_later_state_tells_sync_clients_once() {
     let fixture = Fixture::new(1, 1);
     let mut fingerprints = Vec::new();
