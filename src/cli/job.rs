@@ -35,7 +35,7 @@ enum Command {
     List,
     /// Start a pass now, at full speed
     #[command(
-        after_help = "This also resumes a paused job.\n\nExamples:\n  holdall job start scrub\n  holdall job start recode    # converts stored data to the present parity and classes"
+        after_help = "This also resumes a paused job, but releases no hold.\n\nExamples:\n  holdall job start scrub\n  holdall job start recode    # converts stored data to the present parity and classes"
     )]
     Start {
         /// Name of the job
@@ -96,6 +96,9 @@ pub(super) fn run(args: &JobArgs) -> anyhow::Result<()> {
     };
     let done = match &args.command {
         Command::List => String::new(),
+        Command::Start { .. } if job.state == "paused" => {
+            "is held, and starts its pass when the hold ends; `holdall status` names the cause".to_owned()
+        }
         Command::Start { .. } => "has started a pass".to_owned(),
         Command::Pause { .. } => "is paused".to_owned(),
         Command::Resume { .. } => "continues".to_owned(),

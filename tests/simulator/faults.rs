@@ -162,6 +162,7 @@ impl World<'_> {
             self.sites[0].resume();
         }
         (0..8).for_each(|_| self.time.pass(Duration::from_secs(8)));
+        ["trash", "lifecycle"].into_iter().try_for_each(|job| self.start_job(job).map(drop))?;
         // The model knows neither when such an object or an entry of the trash expires, nor their place in a restore to a time. A
         // replication target refuses version ids from the future.
         let is_simple = |Bucket { settings, copy, .. }: &Bucket| {

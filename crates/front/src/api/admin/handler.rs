@@ -195,12 +195,12 @@ impl<'a> AdminRequest<'a> {
             | Operation::ListReplicationFailures
             | Operation::DropReplicationFailures
             | Operation::BeginReplicationPass => replication::handle(self).await,
-            Operation::StartJob => self.resume(StatusCode::ACCEPTED, Command::Start).await,
-            Operation::PauseJob => self.command(StatusCode::OK, Command::Pause),
-            Operation::ResumeJob => self.resume(StatusCode::OK, Command::Resume).await,
+            Operation::StartJob => self.start().await,
+            Operation::PauseJob => Ok(json(StatusCode::OK, &self.command(Command::Pause)?)),
+            Operation::ResumeJob => self.resume().await,
             Operation::SetJobRate => {
                 let rate: wire::Rate = body::parse(&self.body)?;
-                self.command(StatusCode::OK, Command::Rate(rate.bytes_per_second))
+                Ok(json(StatusCode::OK, &self.command(Command::Rate(rate.bytes_per_second))?))
             }
             Operation::ListBuckets
             | Operation::GetBucket
@@ -349,8 +349,21 @@ impl<'a> AdminRequest<'a> {
         found.ok_or_else(|| AdminError::unknown(format!("there is no job {name:?}")))
     }
 
-    /// Sends a command that ends the pause of a job, and with it its holds.
-    async fn resume(&self, status: StatusCode, command: Command) -> Result<HttpResponse, AdminError> {
+    /// Requests a pass. That is no consent to delete or send data, so a job that is held stays paused until its hold ends.
+    async fn start(&self) -> Result<HttpResponse, AdminError> {
+        let is_held = match self.state.store.upgrade() {
+            Some(store) => store.holds().is_held(self.parameter).await?,
+            None => false,
+        };
+        let mut job = self.command(Command::Start)?;
+        if is_held {
+            "paused".clone_into(&mut job.state);
+        }
+        Ok(json(StatusCode::ACCEPTED, &job))
+    }
+
+    /// Ends the pause of a job, and its holds.
+    async fn resume(&self) -> Result<HttpResponse, AdminError> {
         let job = self.job(self.parameter)?;
         let keeps_pause = match self.query {
             "" | "only_holds=false" => false,
@@ -360,14 +373,14 @@ impl<'a> AdminRequest<'a> {
         if let Some(store) = self.state.store.upgrade() {
             store.holds().release(self.parameter).await?;
         }
-        if keeps_pause { Ok(json(status, &job)) } else { self.command(status, command) }
+        Ok(json(StatusCode::OK, &if keeps_pause { job } else { self.command(Command::Resume)? }))
     }
 
-    fn command(&self, status: StatusCode, command: Command) -> Result<HttpResponse, AdminError> {
+    fn command(&self, command: Command) -> Result<wire::Job, AdminError> {
         self.job(self.parameter)?;
         self.state.backend.command(self.parameter, command)?;
         tracing::info!(job = self.parameter, ?command, "an operator sent a command to a job");
-        Ok(json(status, &self.job(self.parameter)?))
+        self.job(self.parameter)
     }
 
     fn volume_id(&self) -> Result<VolumeId, AdminError> {
