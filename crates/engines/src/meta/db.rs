@@ -370,6 +370,14 @@ impl Database {
         self.db.flush_wal(true).map_err(|error| Error::rocksdb("sync", "the log", &error))
     }
 
+    /// Records that the log is complete, so that the next start takes no damage at its end for a torn write. No write may have failed.
+    pub(super) fn note_stop(&self) -> Result<(), Error> {
+        match self.is_read_only || is_temporary(&self.path) {
+            true => Ok(()),
+            false => wal::note_stop(&RealDisk, &self.path, || self.sync()),
+        }
+    }
+
     /// Returns whether the database has a format row. Fails if a later release wrote it.
     fn known_format(&self) -> Result<bool, Error> {
         let key = SystemRow::Format.row();

@@ -10,6 +10,8 @@
 //! by one that begins with the next sequence number; then an earlier crash tore the write, and it was dropped
 //! at that time. If the next log begins with a higher sequence number, the torn write was acknowledged.
 //!
+//! A clean stop tears nothing, so it records the length of the newest log, and a start refuses a shorter one.
+//!
 //! RocksDB replays the logs that it finds, and does not notice that one is missing. The manifest shows that for the oldest
 //! and the newest log, and the sequence numbers for those between. `track_and_verify_wals_in_manifest` is no alternative:
 //! RocksDB 11.8 then crashes in a process that opens the database for reading without that option, as earlier releases do.
@@ -30,6 +32,7 @@ use super::error::MetadataErrorKind;
 use crate::sys::disk::Disk;
 use crate::sys::disk::NewFile;
 use crate::sys::disk::read_file;
+use crate::sys::disk::replace_file;
 
 const BLOCK: usize = 32 << 10;
 const HEADER: usize = 7;
@@ -54,6 +57,9 @@ const OTHER_TAGS: [u32; 3] = [3, 9, 203];
 /// Empty file in the directory of a replica whose last start had strict durability.
 const SYNCED: &str = "holdall-synced";
 
+/// File in the directory of a replica with the number and the length of the newest log at its last clean stop.
+const STOPPED: &str = "holdall-stopped";
+
 /// End of a log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum LogEnd {
@@ -72,7 +78,7 @@ pub(super) fn check(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
         names.iter().filter_map(|name| Some((log_number(name)?, name))).collect();
     logs.sort_unstable();
     let oldest = manifest_of(disk, database).and_then(|path| scan(disk, &path).ok()).map(|it| it.oldest_log);
-    let mut previous = PreviousLogs::default();
+    let (mut previous, stop) = (PreviousLogs::default(), last_stop(disk, database));
     for (number, name) in logs {
         let path = database.join(name);
         let scan = scan(disk, &path).map_err(|error| Error::io("read", &path, &error))?;
@@ -85,6 +91,12 @@ pub(super) fn check(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
         }
         if oldest.is_some_and(|oldest| number >= oldest) {
             (previous.has_needed, previous.end_of_needed) = (true, scan.complete.or(previous.end_of_needed));
+        }
+        if let Some((_, length)) = stop.filter(|(log, _)| *log == number)
+            && scan.lost.is_none()
+            && scan.intact_bytes < length
+        {
+            return Err(shortened(&path, (scan.intact_bytes, length)));
         }
         match scan.log_end() {
             LogEnd::Clean => {}
@@ -150,6 +162,36 @@ pub(super) fn note_durability(disk: &dyn Disk, database: &Path, durability: Dura
         _ => {}
     }
     Ok(())
+}
+
+/// Records the length of the newest log at a clean stop. `sync` makes the log durable.
+pub(super) fn note_stop(
+    disk: &dyn Disk,
+    database: &Path,
+    sync: impl FnOnce() -> Result<(), Error>,
+) -> Result<(), Error> {
+    let names = names_in(disk, database)?;
+    let Some((number, name)) = names.iter().filter_map(|name| Some((log_number(name)?, name))).max() else {
+        return Ok(());
+    };
+    let (log, path) = (database.join(name), database.join(STOPPED));
+    let length = disk.stat(&log).map_err(|error| Error::io("read", &log, &error))?.length;
+    sync()?;
+    let line = format!("{number} {length}\n");
+    replace_file(disk, &path, line.as_bytes()).map_err(|error| Error::io("write", &path, &error))
+}
+
+/// Returns what [`note_stop`] has recorded. RocksDB never reuses the number of a log, so an old record does no harm.
+fn last_stop(disk: &dyn Disk, database: &Path) -> Option<(u64, u64)> {
+    let line = String::from_utf8(read_file(disk, &database.join(STOPPED)).ok()?).ok()?;
+    let (number, length) = line.strip_suffix('\n')?.split_once(' ')?;
+    Some((number.parse().ok()?, length.parse().ok()?))
+}
+
+fn shortened(log: &Path, (intact, length): (u64, u64)) -> Error {
+    let why = "a start would lose acknowledged rows. Put the file back, or delete holdall-stopped beside it to accept the loss; \
+               see docs/guides/recovery.md";
+    Error::corrupt(format!("{} ({intact} intact bytes, {length} at the last stop)", log.display()), why)
 }
 
 fn missing(log: String) -> Error {
@@ -256,6 +298,8 @@ struct Scan {
     first: Option<u64>,
     /// Sequence number after the last complete write without damage before it.
     complete: Option<u64>,
+    /// Offset after that write.
+    intact_bytes: u64,
     damage: Option<u64>,
     lost: Option<(u64, u64)>,
     /// Only in a manifest: a log with this number or a higher one has been created.
@@ -331,6 +375,7 @@ impl Scan {
         }
         if matches!(kind, FULL | LAST) && self.damage.is_none() {
             self.complete = Some(self.sequence);
+            self.intact_bytes = position + (HEADER + payload.len()) as u64;
         }
     }
 

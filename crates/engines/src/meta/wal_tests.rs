@@ -132,6 +132,30 @@ fn a_truncated_log_opens_with_its_complete_writes() {
     assert_eq!(last, COMMITS);
 }
 
+#[test]
+fn damage_at_the_end_of_a_log_is_refused_after_a_clean_stop_until_the_operator_accepts_it() {
+    let directory = tempfile::tempdir().unwrap();
+    let stopped = directory.path().join("stopped");
+    let meta = open(&stopped).unwrap();
+    (1..COMMITS).for_each(|number| _ = commit(&meta, number).unwrap());
+    let before_last = std::fs::metadata(log(&stopped)).unwrap().len() as usize;
+    commit(&meta, COMMITS).unwrap();
+    drop(meta);
+    for number in 0..3 {
+        let copy = with_log(&stopped, &format!("damaged{number}"), |bytes| match number {
+            0 => bytes.truncate(before_last),
+            1 => _ = bytes.pop(),
+            _ => *bytes.last_mut().unwrap() ^= 1,
+        });
+        let error = open(&copy).err().unwrap().to_string();
+        assert!(error.contains("at the last stop") && error.contains(STOPPED), "{error}");
+        RealDisk.remove(&copy.join(STOPPED)).unwrap();
+        assert_eq!(found(&open(&copy).unwrap()), COMMITS - 1);
+    }
+    assert!(open(&with_log(&stopped, "emptied", Vec::clear)).is_err());
+    assert_eq!(found(&open(&stopped).unwrap()), COMMITS);
+}
+
 /// A power cut tears the last write: some of its pages are stored, others contain zeros or old bytes.
 #[test]
 fn a_last_write_with_gaps_is_dropped() {
