@@ -386,3 +386,84 @@ fn a_user_is_revoked_while_the_disks_are_full() {
     assert_eq!(site.admin_client().delete("/admin/v1/users/ann?only_access=true").status, 204);
     assert_eq!(world.client_of(site, ann).get("/").code(), "InvalidAccessKeyId");
 }
+
+#[test]
+#[cfg(feature = "failpoints")]
+fn access_is_narrowed_while_the_disks_are_full() {
+    let Some(clock) = TestClock::take() else { return };
+    let (time, features) = (Time::new(clock), BTreeSet::new());
+    let world = World::start(&time, &features).unwrap();
+    let (site, root) = (&world.sites[0], world.sites[0].client());
+    let send =
+        |request: crate::harness::client::RequestBuilder<'_>| crate::world::success(request.send()).unwrap();
+    let with_acl = |path: &str, acl| send(root.request("PUT", path).header("x-amz-acl", acl));
+    let policy = |prefix: &str| {
+        let statement = format!(
+            r#"{{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::open/{prefix}*"}}"#
+        );
+        send(
+            root.request("PUT", "/open?policy")
+                .body(format!(r#"{{"Version":"2012-10-17","Statement":[{statement}]}}"#)),
+        )
+    };
+    let is_public = |path| root.request("GET", path).anonymous().send().status == 200;
+    send(root.request("PUT", "/open").header("x-amz-object-ownership", "ObjectWriter"));
+    send(root.request("DELETE", "/open?publicAccessBlock"));
+    for path in ["/open/by-acl", "/open/in-a", "/open/in-b", "/open?acl"] {
+        with_acl(path, if path.contains("acl") { "public-read" } else { "private" });
+    }
+    policy("in-");
+    world.iam("AddUserToGroup", "GroupName=listers&UserName=ann").unwrap();
+    assert!(world.fill_volumes(0));
+    assert_eq!(
+        root.put(
+            "/open?tagging",
+            "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>"
+        )
+        .status,
+        507
+    );
+
+    let block = "<PublicAccessBlockConfiguration><RestrictPublicBuckets>true</RestrictPublicBuckets></PublicAccessBlockConfiguration>";
+    let changes: [(&str, &dyn Fn() -> _); 4] = [
+        ("/open/by-acl", &|| with_acl("/open/by-acl?acl", "private")),
+        ("/open", &|| with_acl("/open?acl", "private")),
+        ("/open/in-a", &|| policy("in-b")),
+        ("/open/in-b", &|| send(root.request("PUT", "/open?publicAccessBlock").body(block))),
+    ];
+    for (path, change) in changes {
+        assert!(is_public(path), "{path}");
+        change();
+        assert!(!is_public(path), "{path}");
+    }
+    let ann = world.client_of(site, world.model.keys_of("ann").next().unwrap());
+    assert_eq!(ann.get("/open").status, 200);
+    let iam = |form: String| {
+        crate::world::success(root.call("iam", &format!("Version=2010-05-08&{form}"))).unwrap()
+    };
+    let deny = holdall::auth::sign::encoded(&crate::people::LIST_ALL.replace("Allow", "Deny")).to_string();
+    let arn = crate::world::elements(
+        &iam(format!("Action=CreatePolicy&PolicyName=deny&PolicyDocument={deny}")),
+        "Arn",
+    );
+    iam(format!("Action=AttachUserPolicy&UserName=ann&PolicyArn={}", holdall::auth::sign::encoded(&arn[0])));
+    assert_eq!(ann.get("/open").status, 403);
+}
+
+#[test]
+fn a_request_for_a_pass_releases_no_hold() {
+    let Some(clock) = TestClock::take() else { return };
+    let (time, features) = (Time::new(clock), BTreeSet::new());
+    let world = World::start(&time, &features).unwrap();
+    let state = |command| {
+        world.command(0, "POST", &format!("jobs/trash/{command}"), &Value::Null).unwrap()["state"].clone()
+    };
+    time.set_wrong(400);
+    world.pass_seconds();
+    for _ in 0..2 {
+        assert_eq!(state("start"), "paused");
+        world.pass_seconds();
+    }
+    state("resume");
+    assert_ne!(state("start"), "paused");
+}

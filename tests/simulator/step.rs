@@ -237,6 +237,16 @@ impl Step {
         }
     }
 
+    /// Returns whether the step can take access away, which must work on full disks.
+    pub const fn may_revoke(&self) -> bool {
+        matches!(
+            self,
+            Self::ChangeUser(_, UserChange::ToggleKey | UserChange::DeleteKey | UserChange::Toggle(_))
+                | Self::SetMember(_, _, Access::None)
+                | Self::RevokeLink(_)
+        )
+    }
+
     /// Returns the name of the kind of step.
     pub fn name(&self) -> String {
         let text = match self {

@@ -51,6 +51,8 @@ pub struct World<'a> {
     pub calls: RefCell<BTreeSet<String>>,
     /// Milliseconds after which the next long command is interrupted.
     pub interruption: Option<u64>,
+    /// `true` during a step that can take access away.
+    may_revoke: bool,
     next_number: usize,
 }
 
@@ -112,6 +114,7 @@ impl<'a> World<'a> {
             backups: tempfile::tempdir().unwrap(),
             calls: RefCell::default(),
             interruption: None,
+            may_revoke: false,
             next_number: 0,
         };
         world.archive.iter().for_each(|archive| drop(archive.server.client_with_bucket("cold")));
@@ -147,7 +150,10 @@ impl<'a> World<'a> {
 
     /// Plays a step. After a change of files, their links are checked at once, because the next one can hide a mistake.
     pub fn play_and_check(&mut self, step: &Step) -> Played {
-        let has_effect = self.play(step)?;
+        self.may_revoke = step.may_revoke();
+        let played = self.play(step);
+        self.may_revoke = false;
+        let has_effect = played?;
         if has_effect
             && matches!(step, Step::Write(..) | Step::Save(..) | Step::MoveFolder(..) | Step::Undelete(..))
         {
@@ -268,9 +274,11 @@ impl<'a> World<'a> {
     }
 
     /// Repeats a request while it gets 503, as clients do. A jump of the clock can make a disk seem to hang. After a 507, full
-    /// disks get space.
+    /// disks get space, unless the step can take access away.
     pub fn repeat(&self, request: impl Fn() -> Reply) -> Reply {
-        let is_final = |reply: &Reply| reply.status != 503 && !(reply.status == 507 && self.make_room());
+        let is_final = |reply: &Reply| {
+            reply.status != 503 && !(reply.status == 507 && !self.may_revoke && self.make_room())
+        };
         let is_answered = || Some(request()).filter(is_final).ok_or_else(String::new);
         self.time.until(is_answered).unwrap_or_else(|_| request())
     }

@@ -78,11 +78,11 @@ impl<'a> IdentityStore<'a> {
     }
 
     /// Commits a change of IAM rows. Returns `false` if a precondition failed and nothing changed: the caller
-    /// must read the rows again. Only transactions that add rows need free disk space, so permissions can be
-    /// revoked on full disks.
+    /// must read the rows again. Only new rows that cannot restrict access need free disk space, so permissions
+    /// can be revoked on full disks.
     pub async fn commit(self, transaction: Transaction) -> Result<bool, Error> {
-        // The first use of a link adds a row, which a standby and a full disk must allow. So can the revocation of a user.
-        if transaction.adds_rows_besides(|row| is_link_use(row) || identity::is_login(row)) {
+        // The first use of a link adds a row, which a standby and a full disk must allow.
+        if transaction.adds_rows_besides(|row| is_link_use(row) || identity::may_restrict(row)) {
             self.store.check_room()?;
         }
         self.store.try_commit(transaction).await

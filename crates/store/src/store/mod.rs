@@ -457,7 +457,7 @@ impl Store {
     }
 
     /// Returns [`Error::NoSpace`] if new rows would use the disk space that is reserved for metadata.
-    /// Deletes, and all other operations that free space, skip this check: the reserve exists for them. A standby
+    /// Operations that free space or can revoke access skip this check: the reserve exists for them. A standby
     /// refuses here too, before it reads a body.
     fn check_room(&self) -> Result<(), Error> {
         self.site.role.check_current(self)?;

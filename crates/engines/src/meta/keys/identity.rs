@@ -198,10 +198,14 @@ pub fn logins(account: AccountId) -> RowKey {
     key(Kind::Login, Some(account), &[])
 }
 
-/// Returns whether a row is the login of a user. Each user has at most one.
+/// Returns whether a new row of this kind can take access away, as an attached `Deny` does.
 #[doc(hidden)]
-pub fn is_login(row: &RowKey) -> bool {
-    row.family == ColumnFamily::Identity && row.bytes.first() == Some(&(Kind::Login as u8))
+pub fn may_restrict(row: &RowKey) -> bool {
+    row.family == ColumnFamily::Identity
+        && matches!(
+            kind(&row.bytes),
+            Some(Kind::Login | Kind::Policy | Kind::Attachment | Kind::Member | Kind::PublicAccess)
+        )
 }
 
 /// Returns the key of the password policy of an account.

@@ -39,6 +39,19 @@ pub struct Bucket {
 impl Record for Bucket {}
 
 impl Bucket {
+    /// Returns whether two rows of a bucket have the same documents on who may access it.
+    #[doc(hidden)]
+    pub fn has_same_access(&self, other: &Self) -> bool {
+        [
+            super::BucketPolicy::SUB_RESOURCE,
+            super::BucketAcl::SUB_RESOURCE,
+            super::BucketPublicAccess::SUB_RESOURCE,
+            super::BucketOwnership::SUB_RESOURCE,
+        ]
+        .into_iter()
+        .all(|name| self.documents.get(name) == other.documents.get(name))
+    }
+
     /// Decodes a configuration document. Returns `None` if there is none.
     pub fn configuration<C: Configuration>(&self) -> Result<Option<C>, Error> {
         self.documents.get(C::SUB_RESOURCE).map(|document| self.decode(document)).transpose()

@@ -155,10 +155,14 @@ impl VersionTransition<'_> {
         !self.added.is_empty() && !self.loses_object() || self.kept.iter().any(grows)
     }
 
-    /// Returns whether the change adds to the metadata without a body, whose upload checks the free space.
+    /// Returns whether the change adds to the metadata without a body, whose upload checks the free space. Another ACL can
+    /// revoke access, so it may use the reserve.
     fn needs_room(&self) -> bool {
+        let is_other_metadata = |KeptVersion { old, new, .. }: &KeptVersion| {
+            new.as_ref().is_some_and(|new| new.body.acl == old.record.body.acl)
+        };
         self.added.iter().any(|added| added.version.shared_from.is_some())
-            || self.kept.iter().any(|kept| kept.new.is_some())
+            || self.kept.iter().any(is_other_metadata)
     }
 }
 
