@@ -229,11 +229,8 @@ impl World<'_> {
             if std::mem::take(&mut self.sites[site].is_damaged) {
                 self.run_job(site, "scrub")?;
                 self.command(site, "POST", "jobs/repair/start", &Value::Null)?;
-                // The status asks for a second scrub after the repair, and a third if a replica was rebuilt during that.
+                // The status asks for a second scrub after the repair.
                 self.run_job(site, "scrub")?;
-                if self.sites[site].ask("status")?["reasons"].to_string().contains("job start scrub") {
-                    self.run_job(site, "scrub")?;
-                }
             }
         }
         Ok(())

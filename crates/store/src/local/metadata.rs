@@ -166,6 +166,11 @@ impl LocalMetadata {
         self.meta.replicas().into_iter().filter(is_open).map(|replica| replica.name).collect()
     }
 
+    /// Returns whether a replica is being copied from another one.
+    pub(crate) fn is_being_built(&self, name: &str) -> bool {
+        self.meta.replicas().iter().any(|it| it.name == name && matches!(it.role, Role::Rebuilding { .. }))
+    }
+
     /// Starts to read and verify all data of a replica. This uses a separate thread, so that no request waits
     /// for it.
     pub(crate) fn verify(

@@ -68,6 +68,20 @@ impl<'a> BlobMaintenance<'a> {
     /// Reads a metadata replica completely. A damaged replica is rebuilt automatically if there is another one. Returns
     /// the number of bytes read and the number of damaged places, or `None` if the replica cannot be read now.
     pub async fn verify_replica<P: Throttle>(self, name: String, throttle: &P) -> Option<(u64, u64)> {
+        // A replica can be closed or replaced while it is read.
+        for _ in 0..2 {
+            // A new copy is verified before it is opened.
+            if self.store.metadata.local()?.is_being_built(&name) {
+                return Some((0, 0));
+            }
+            if let Some(verified) = self.read_replica(name.clone(), throttle).await {
+                return Some(verified);
+            }
+        }
+        None
+    }
+
+    async fn read_replica<P: Throttle>(self, name: String, throttle: &P) -> Option<(u64, u64)> {
         let (sender, mut progress) = mpsc::channel(1);
         let report = move |bytes: u64| {
             // Sending fails only while the server stops.
