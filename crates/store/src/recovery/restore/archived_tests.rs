@@ -286,7 +286,9 @@ async fn a_batch_with_a_conflict_expires_entry_by_entry() {
     let due = trash.list(bucket.record.id, "", None, 100).await.unwrap();
     restore(&fixture, archived).await;
     trash.delete_entries(&due, None).await.unwrap_err();
-    assert_eq!(trash.expire_singly(&due).await.unwrap().entries, 2);
+    let mut deleted = Default::default();
+    trash.expire_singly(&due, &mut deleted).await.unwrap();
+    assert_eq!(deleted.entries, 2);
     assert!(!is_released(&fixture).await);
 }
 

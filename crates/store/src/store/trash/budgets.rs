@@ -180,11 +180,9 @@ impl Trash<'_> {
                 expiring.push(entry);
             }
         }
-        if let Some(deleted) =
-            self.try_delete_entries(&expiring, expiring.last().map(|last| last.name.id.at)).await?
-        {
-            self.store.audit().audit_emptying("ExpireTrash", &bucket.name, deleted);
-        }
-        Ok(thinned || expired > 0)
+        let (horizon, mut deleted) = (expiring.last().map(|last| last.name.id.at), TrashSize::default());
+        let result = self.try_delete_entries(&expiring, horizon, &mut deleted).await;
+        self.store.audit().audit_emptying("ExpireTrash", &bucket.name, deleted);
+        result.map(|_| thinned || expired > 0)
     }
 }

@@ -59,27 +59,27 @@ impl Trash<'_> {
         };
         let due = self.due_entries(id, keep, surplus).await?;
         let horizon = due.last().map(|entry| entry.name.id.at);
-        let deleted = match self.try_delete_entries(&due, horizon).await? {
-            Some(deleted) => deleted,
-            None => self.expire_singly(&due).await?,
+        let mut deleted = TrashSize::default();
+        let result = match self.try_delete_entries(&due, horizon, &mut deleted).await {
+            Ok(false) => self.expire_singly(&due, &mut deleted).await,
+            result => result.map(drop),
         };
         self.store.audit().audit_emptying("ExpireTrash", name, deleted);
-        Ok(deleted)
+        result.map(|()| deleted)
     }
 
     /// Deletes each entry in a commit of its own, so that one whose key keeps changing holds up no other. Fails if none is deleted.
-    pub(crate) async fn expire_singly(self, due: &[TrashEntry]) -> Result<TrashSize, Error> {
-        let (mut deleted, mut has_conflict) = (TrashSize::default(), false);
+    pub(crate) async fn expire_singly(
+        self,
+        due: &[TrashEntry],
+        deleted: &mut TrashSize,
+    ) -> Result<(), Error> {
+        let mut has_conflict = false;
         for TrashEntry { name, .. } in due {
             let Some(entry) = self.entry(name).await? else { continue };
-            match self.try_delete_entries(&[entry], Some(name.id.at)).await? {
-                Some(one) => {
-                    (deleted.entries, deleted.bytes) = (deleted.entries + 1, deleted.bytes + one.bytes)
-                }
-                None => has_conflict = true,
-            }
+            has_conflict |= !self.try_delete_entries(&[entry], Some(name.id.at), deleted).await?;
         }
-        if has_conflict && deleted.entries == 0 { Err(Error::unavailable(HAS_CHANGED)) } else { Ok(deleted) }
+        if has_conflict && deleted.entries == 0 { Err(Error::unavailable(HAS_CHANGED)) } else { Ok(()) }
     }
 
     /// Returns a batch of the oldest entries that have expired, or that make up a surplus of bytes.
@@ -118,17 +118,18 @@ impl Trash<'_> {
         entries: &[TrashEntry],
         horizon: Option<Timestamp>,
     ) -> Result<TrashSize, Error> {
-        let deleted = self.try_delete_entries(entries, horizon).await?;
-        deleted.ok_or_else(|| Error::unavailable(HAS_CHANGED))
+        let mut deleted = TrashSize::default();
+        let is_done = self.try_delete_entries(entries, horizon, &mut deleted).await?;
+        is_done.then_some(deleted).ok_or_else(|| Error::unavailable(HAS_CHANGED))
     }
 
-    /// The same. Returns `None` if one of them has changed meanwhile.
+    /// The same, in one or more commits, each of which is added to `deleted`. Returns `false` if an entry has changed meanwhile.
     pub(super) async fn try_delete_entries(
         self,
         mut entries: &[TrashEntry],
         horizon: Option<Timestamp>,
-    ) -> Result<Option<TrashSize>, Error> {
-        let mut deleted = TrashSize::default();
+        deleted: &mut TrashSize,
+    ) -> Result<bool, Error> {
         while let Some(first) = entries.first() {
             let (mut transaction, mut parts) = (Transaction::new(), 0);
             if let Some(horizon) = horizon {
@@ -138,16 +139,18 @@ impl Trash<'_> {
             while let Some((entry, rest)) = entries.split_first().filter(|_| parts < PARTS_PER_COMMIT) {
                 self.delete_entry_after(&mut transaction, entry, &all[..all.len() - entries.len()]).await?;
                 parts += entry.version.record.body.layout.parts_count().unwrap_or(1);
-                (deleted.entries, deleted.bytes) =
-                    (deleted.entries + 1, deleted.bytes + entry.counted_bytes());
                 entries = rest;
             }
             failpoint!("store::trash::before_delete");
             if !self.store.try_commit(transaction).await? {
-                return Ok(None);
+                return Ok(false);
+            }
+            for entry in &all[..all.len() - entries.len()] {
+                (deleted.entries, deleted.bytes) =
+                    (deleted.entries + 1, deleted.bytes + entry.counted_bytes());
             }
         }
-        Ok(Some(deleted))
+        Ok(true)
     }
 
     /// Adds the deletion of an entry and of its content to a transaction.
