@@ -16,6 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import checks
 import days
+import lost_disks
 from checks import true
 from place import Document
 from place import Place
@@ -55,6 +56,12 @@ def restore() -> None:
         day = days.Day("A stolen key has overwritten and deleted everything", folder, ends)
         seconds, cpu = days.stolen_key(day, 100_000)
         say(f"{seconds:.1f} s with the plan; for each object {seconds * 10:.0f} µs, and {cpu * 10:.0f} µs of CPU time")
+
+
+@figure("the rescue of 100,000 objects on three of six disks")
+def rescue() -> None:
+    for source in lost_disks.SOURCES:
+        say(f"from {source}: {lost_disks.rescue_all(source, 100_000, 3000)}")
 
 
 def own_memory(place: Place) -> int:

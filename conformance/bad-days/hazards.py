@@ -8,6 +8,7 @@ import shutil
 import subprocess
 
 import checks
+import lost_disks
 from checks import equal
 from checks import true
 from code_blocks import commands_of
@@ -147,6 +148,7 @@ def rescue(shared: bool) -> None:
 
 check("lost parts come back from a backup and from the standby")(lambda _: rescue(False))
 check("lost parts come back in shared mode")(lambda _: rescue(True))
+check("one failed read brings back all that three of six disks have lost")(lambda _: print(lost_disks.rescue_all("a backup", 200, 120)))
 
 
 @check("one damaged object stops neither the backups of the others nor the writes after a handover that it prevents")

@@ -2,8 +2,8 @@
 //! that are on the wrong volume. No copy belongs on a volume that drains, so the same job empties it. It also gives a new
 //! volume its share of the files.
 //!
-//! A census runs after a start, after volumes are added, removed or come back, and once a day. The job has no
-//! saved state: after a restart it starts with a new census.
+//! A census runs after a start, after volumes are added, removed or come back, and once a day. Files rarely vanish
+//! alone, so a read that misses one causes a census too. The job has no saved state: after a restart it starts with a new census.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,9 +40,12 @@ const BATCH: usize = 64;
 /// Time between two censuses if the volumes do not change.
 const CENSUS_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 
-/// Minimum time between two censuses that a returning volume causes. It limits the work for a volume that
+/// Minimum time between two censuses that a returning volume or damage causes. It limits the work for a volume that
 /// fails repeatedly.
 const RETURN_CENSUS_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Damage that reads find causes a census at most every this many times the length of the last one.
+const CENSUS_COST_MAX: u32 = 20;
 
 /// Time until the job tries again to move copies that it could not move.
 const RETRY_AFTER: Duration = Duration::from_secs(600);
@@ -56,6 +59,8 @@ pub struct RebalanceJob {
     last_placement: Option<Placement>,
     /// Start time of the last census.
     census_started: Instant,
+    /// Length of the last complete census.
+    census_time: Duration,
     /// True if the last pass could not move all copies.
     has_unmoved: bool,
     /// Number of passes in a row that have moved nothing, and have left files behind.
@@ -97,6 +102,7 @@ impl RebalanceJob {
             phase: Phase::Resting,
             last_placement: None,
             census_started: timer::now(),
+            census_time: Duration::ZERO,
             has_unmoved: false,
             fruitless_passes: 0,
         }
@@ -107,7 +113,7 @@ impl RebalanceJob {
             self.phase = Phase::Resting;
             self.last_placement = None;
         }
-        if matches!(self.phase, Phase::Resting) && self.store.maintenance().take_census_request() {
+        if matches!(self.phase, Phase::Resting) && self.takes_request() {
             self.last_placement = None;
         }
         if self.is_outdated() || (matches!(self.phase, Phase::Resting) && self.is_due(control)) {
@@ -142,6 +148,14 @@ impl RebalanceJob {
         }
     }
 
+    /// Returns whether another job has requested a census, or reads have found damage and the last one is old enough.
+    fn takes_request(&self) -> bool {
+        let maintenance = self.store.maintenance();
+        let is_rested = timer::since(self.census_started)
+            >= RETURN_CENSUS_INTERVAL.max(self.census_time * CENSUS_COST_MAX);
+        maintenance.take_census_request() || is_rested && maintenance.take_new_damage()
+    }
+
     fn is_due(&self, control: &JobControl) -> bool {
         let rest = if self.has_unmoved { RETRY_AFTER } else { CENSUS_INTERVAL };
         control.last_finished().is_none_or(|at| self.clock.now().distance(at) >= rest)
@@ -165,7 +179,7 @@ impl RebalanceJob {
         }
         let census = self.store.maintenance().publish_census(*census);
         self.last_placement = Some(census.placement().clone());
-        self.has_unmoved = false;
+        (self.has_unmoved, self.census_time) = (false, timer::since(self.census_started));
         if census.enqueued() > 0 {
             tracing::info!(
                 blobs = census.enqueued(),

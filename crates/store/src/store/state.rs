@@ -90,6 +90,8 @@ pub(super) struct Inspection {
     pub(super) census: RwLock<Option<Arc<Census>>>,
     /// `true` if a job has changed so many files that the census must count them again.
     pub(super) needs_census: AtomicBool,
+    /// `true` if a read has put another blob into the repair queue.
+    pub(super) has_new_damage: Arc<AtomicBool>,
     /// Blobs that the first census has found so far.
     pub(super) first_counts: RwLock<BlobCounts>,
     pub(super) pack_backlog: RwLock<PackBacklog>,

@@ -1,6 +1,8 @@
 //! Reads put the blobs that they find damaged into the repair queue.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering;
 
 use super::suspect_blobs::SuspectBlobs;
 use crate::base::BlobId;
@@ -8,6 +10,7 @@ use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::PackedBlob;
 use crate::meta::records::RepairTask;
+use crate::store::BlobMaintenance;
 use crate::store::BlobStore;
 use crate::store::archive::verify::SuspectArchived;
 use crate::store::commit::StagedBlobs;
@@ -19,6 +22,7 @@ pub(super) struct DamageReport {
     metadata: MetadataEngine,
     clock: Arc<dyn Clock>,
     suspect_blobs: Arc<SuspectBlobs>,
+    has_new_damage: Arc<AtomicBool>,
     /// The repair queue is never about the archive, which has a scrub of its own.
     pub(super) suspect_archived: Arc<SuspectArchived>,
 }
@@ -36,8 +40,17 @@ impl BlobStore<'_> {
             metadata: self.store.metadata.clone(),
             clock: Arc::clone(&self.store.clock),
             suspect_blobs: Arc::clone(&self.store.inspection.suspect_blobs),
+            has_new_damage: Arc::clone(&self.store.inspection.has_new_damage),
             suspect_archived: Arc::clone(&self.store.inspection.suspect_archived),
         }
+    }
+}
+
+impl BlobMaintenance<'_> {
+    /// Returns whether a read has found a bad or missing copy of another blob since the last call.
+    #[doc(hidden)]
+    pub fn take_new_damage(self) -> bool {
+        self.store.inspection.has_new_damage.swap(false, Ordering::Relaxed)
     }
 }
 
@@ -55,6 +68,7 @@ impl DamageReport {
         if let Ok(Some(_)) = self.metadata.get::<RepairTask>(&keys::repair(blob)).await {
             return;
         }
+        self.has_new_damage.store(true, Ordering::Relaxed);
         let missing = u8::try_from(bad_copies).unwrap_or(u8::MAX);
         let mut transaction = Transaction::new();
         transaction.put(keys::repair(blob), &RepairTask { blob, missing, at: self.clock.now() });
