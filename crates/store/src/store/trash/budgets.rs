@@ -3,8 +3,10 @@
 //! | budget | has | beyond it |
 //! |---|---|---|
 //! | bin | deleted files | writes are refused until people purge some |
-//! | history | earlier versions, renames and changed tags | versions are thinned out; writes are refused if that is not enough |
+//! | history | earlier versions, renames and changed tags | versions are thinned out; what must stay uses the room that the other two leave |
 //! | purged | what people have deleted for good | the oldest entries expire early |
+//!
+//! So the oldest versions of all files, which thinning keeps, stop writes only if all three budgets together are full.
 //!
 //! The counters of a trash have only its total. A survey of the entries gives the three parts, and holds until the total has
 //! grown by so much that one of them could be over its budget.
@@ -106,6 +108,14 @@ impl BudgetSurvey {
             .extend(history.in_stage(TrashStage::Purged).filter(|entry| !is_locked(entry, now)).cloned());
     }
 
+    /// Returns the cost by which the trash may grow before the next survey, or `None` if it is full.
+    fn room(&self, limit: u64) -> Option<u64> {
+        let [bin, history, purged] = [self.bin, self.history, self.purged].map(cost_of);
+        let room = limit.checked_sub(bin)?.min(limit.saturating_mul(3).checked_sub(bin + history + purged)?);
+        // Without the least room, a trash just below its limit would be surveyed for each write.
+        Some(room.min(limit.saturating_sub(history)).max(limit / 8))
+    }
+
     /// Keeps the candidates that go first.
     fn cut(&mut self) {
         self.dispensable.sort_by(|one, other| one.worth.total_cmp(&other.worth));
@@ -137,20 +147,15 @@ impl Trash<'_> {
             return Ok(has_room);
         }
         let (mut survey, mut size) = (self.survey(bucket.id).await?, size);
-        let mut rounds = 1..ROUNDS_MAX;
-        while self.shrink(bucket, &mut survey, limit).await? {
-            // The trash is not full while entries can be dropped.
-            if rounds.next().is_none() {
-                *verdict = None;
-                return Ok(true);
+        *verdict = None;
+        for _ in 0..ROUNDS_MAX {
+            if !self.shrink(bucket, &mut survey, limit).await? {
+                *verdict = Some(RoomVerdict { limit, size, room: survey.room(limit) });
+                break;
             }
             (size, survey) = (self.size(bucket.id).await?, self.survey(bucket.id).await?);
         }
-        // Without the least room, a trash just below its limit would be surveyed for each write.
-        let used = cost_of(survey.bin).max(cost_of(survey.history));
-        let room = limit.checked_sub(used).map(|room| room.max(limit / 8));
-        *verdict = Some(RoomVerdict { limit, size, room });
-        Ok(room.is_some())
+        Ok(survey.room(limit).is_some())
     }
 
     async fn survey(self, bucket: BucketId) -> Result<BudgetSurvey, Error> {
