@@ -190,6 +190,33 @@ def renamed_folder(site: Site) -> None:
         equal((folder.files(), Bucket(person).files()), (wanted, wanted), client)
 
 
+@check("clients move their copy of a moved file, but neither lose nor share what they have not sent")
+def moved_file(site: Site) -> None:
+    for client in CLIENTS:
+        person = site.person()
+        site.team("Team", person)
+        names = ("renamed", "moved", "edited", "replaced")
+        for name in names:
+            person.s3("PUT", name, name.encode())
+        folder = Folder(client, person)
+        folder.sync()
+        # A link keeps the inode in use, so no download can get its number.
+        for name in names[:2]:
+            os.link(folder.top / name, folder.client.path(name))
+        folder.write("edited", b"private")
+        folder.write("taken", b"unsent")
+        moves = {"renamed": "new name", "moved": "Team folders/Team/moved", "edited": "Team folders/Team/edited", "replaced": "taken"}
+        for name, to in moves.items():
+            person.sync("MOVE", name, 201, to=to)
+        person.s3("PUT", "replaced", b"another file")
+        for _ in range(2):
+            folder.sync()
+        equal([os.path.samefile(folder.top / moves[name], folder.client.path(name)) for name in names[:2]], [True, True], client)
+        equal(person.sync("GET", moves["edited"], 200).body, b"edited", client)
+        contents = (b"renamed", b"private", b"unsent", b"replaced", b"another file")
+        equal(sorted(Bucket(person).files().values()), sorted(map(digest, contents)), client)
+
+
 @check("no other folder gets the id of a moved one, so changes that a client has not sent stay out of it")
 def id_of_moved_folder(site: Site) -> None:
     for client in CLIENTS:
@@ -288,27 +315,34 @@ def restore_under_share(site: Site) -> None:
 
 
 def with_newer_file(person: Person, between: Callable[[], object]) -> list[Folder]:
-    """Returns a folder for each client. After `between`, they have synced a new file, and a folder that was moved and got a new file."""
+    """Returns a folder for each client. After `between`, they have synced a new file, and a folder that was moved and got new content."""
     folders = [Folder(client, person) for client in CLIENTS]
     person.s3("PUT", "docs/old", b"old")
     person.s3("PUT", "shared/moved/", b"")
     person.s3("PUT", "shared/moved/f", b"f")
+    person.s3("PUT", "shared/moved/saved", b"old")
     between()
     person.s3("PUT", "docs/newer", b"newer")
     person.dav("MOVE", "shared/moved", 201, to="private")
     person.s3("PUT", "private/secret", b"secret")
+    person.s3("PUT", "private/saved", b"secret too")
     for folder in folders:
         folder.sync()
     return folders
 
 
-def assert_newer_file_returns(person: Person, folders: list[Folder]) -> None:
-    """Checks that each client sends the file that the server has lost, and takes no newer file along to the old place of a moved folder."""
-    equal(person.keys(), ["docs/old", "shared/moved/", "shared/moved/f"], "the keys after the restore")
-    wanted = ["docs/newer", "docs/old", "private/f", "private/secret", "shared/moved/f"]
+def assert_newer_file_returns(person: Person, folders: list[Folder], has_new_ids: bool = False) -> None:
+    """Checks that each client sends the files that the server has lost, and takes no newer content along to the old place of a moved folder.
+
+    A file that was only moved goes back there, unless it has got a new id.
+    """
+    restored = ["docs/old", "shared/moved/f", "shared/moved/saved"]
+    equal(person.keys(), sorted([*restored, "shared/moved/"]), "the keys after the restore")
+    wanted = sorted([*restored, "docs/newer", "private/saved", "private/secret", *["private/f"] * has_new_ids])
     for folder in folders:
         folder.sync()
         equal((sorted(folder.files()), person.s3("GET", "docs/newer")), (wanted, b"newer"))
+        equal([person.s3("GET", f"{place}/saved") for place in ("private", "shared/moved")], [b"secret too", b"old"])
         equal(sorted(Bucket(person).files()), wanted, "the files on the server")
         person.s3("DELETE", "docs/newer")
 
@@ -364,7 +398,7 @@ def restore_of_snapshot(site: Site) -> None:
         (top / "snapshot").rename(site.place.folder)
         site.server.settings["HOLDALL_WEBDAV_FINGERPRINT"] = "snapshot"
         site.restart()
-        assert_newer_file_returns(person, folders)
+        assert_newer_file_returns(person, folders, has_new_ids=True)
 
 
 @check("after a standby has taken over, clients keep the files that it had not got")

@@ -37,11 +37,13 @@ impl World<'_> {
         let Some(bucket) = &self.model.buckets[slot] else { return Ok(false) };
         let Some(objects) = bucket.after(write) else { return Ok(false) };
         let traces = self.traces_of(bucket, write)?;
+        let ids = self.ids_before(bucket, write);
         let reply = match self.write_to_drive(bucket, sender, write)? {
             Some(reply) => reply,
             None => self.write_to_s3(bucket, &self.client_for(bucket, sender, write), write, &token)?,
         };
         traces.check(&self.traces_of(bucket, write)?, &bucket.objects, &objects)?;
+        self.check_id(bucket, ids)?;
         let key = write.only_key();
         if let Some(key) = key.filter(|_| bucket.settings.notifies) {
             let request = reply.header("x-amz-request-id").unwrap().to_owned();

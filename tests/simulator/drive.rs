@@ -69,16 +69,27 @@ impl World<'_> {
     }
 
     pub fn webdav(&self, method: &str, bucket: &str, key: &str, to: Option<&str>, body: &[u8]) -> Reply {
+        self.webdav_as((ACCESS_KEY, SECRET_KEY), method, &format!("/dav/{bucket}/"), key, to, body)
+    }
+
+    /// Sends a request with a login and a password. `key` and `to` are below the path `top`.
+    pub fn webdav_as(
+        &self,
+        (login, secret): (&str, &str),
+        method: &str,
+        top: &str,
+        key: &str,
+        to: Option<&str>,
+        body: &[u8],
+    ) -> Reply {
         let client = self.sites[0].client().at(self.sites[0].running().webdav_address.unwrap());
-        let password = format!("Basic {}", BASE64.encode(format!("{ACCESS_KEY}:{SECRET_KEY}")));
+        let password = format!("Basic {}", BASE64.encode(format!("{login}:{secret}")));
         self.repeat(|| {
-            let request = client
-                .request(method, &format!("/dav/{bucket}/{key}"))
-                .anonymous()
-                .header("authorization", &password);
+            let request =
+                client.request(method, &format!("{top}{key}")).anonymous().header("authorization", &password);
             let request = if method == "PROPFIND" { request.header("depth", "0") } else { request };
             to.into_iter()
-                .fold(request, |request, to| request.header("destination", &format!("/dav/{bucket}/{to}")))
+                .fold(request, |request, to| request.header("destination", &format!("{top}{to}")))
                 .body(body)
                 .send()
         })

@@ -234,7 +234,7 @@ impl Generator {
             768..800 => (Step::RestoreToTime(slot, self.below(12)), Some(F::Trash)),
             1028..1033 => (Step::PassDays, None),
             1033..1073 => {
-                let program = self.pick(&[Program::Word, Program::Rsync, Program::Vim, Program::Deleting]);
+                let program = self.pick(&Program::ALL);
                 (Step::Save(slot, key, self.piece(), program), Some(F::Drive))
             }
             1073..1088 => (Step::RestoreVersion(slot), Some(F::Drive)),

@@ -60,6 +60,8 @@ pub enum Program {
     Rsync,
     /// Renames the old file, writes the new one, and deletes the old one.
     Vim,
+    /// The same on a mounted drive that delays its uploads, so the deletion comes first.
+    DelayedVim,
     /// Writes a temporary file, deletes the old one, and renames the new one.
     Deleting,
 }

@@ -1,7 +1,10 @@
 //! Ids by which sync clients know files and folders.
 //!
-//! An id is a digest of the key. A folder keeps its id when it moves, also to another home or team folder, so that clients move their copy with the changes that they have not
-//! sent yet. These changes may be private, so no other folder may get that id:
+//! The id of a file in a home or team folder is a reserved pair in its user metadata, so it follows the file through renames, the
+//! trash, backups and to the standby. `change::identity` assigns it. Without that pair, the id is a digest of the key.
+//!
+//! A folder keeps its id when it moves, also to another home or team folder, so that clients move their copy with the changes that
+//! they have not sent yet. These changes may be private, so no other folder may get that id:
 //!
 //! - A move writes a row for the old key, whose revision is part of the id of the next folder there.
 //! - The marker of a moved folder has its id with a digest of the new key, so a copy of the marker does not have the id.
@@ -14,32 +17,92 @@ use super::Error;
 use super::folder_marks::FolderEpoch;
 use super::folder_marks::Folders;
 use super::folder_marks::has_marks;
+use super::sharing::is_folder;
+use super::trash::key_history::is_temporary;
 use crate::base::BucketId;
 use crate::meta::keys::files;
 use crate::meta::records::Bucket;
 use crate::meta::records::Empty;
 use crate::meta::records::Object;
+use crate::sys::entropy::Entropy;
 
 /// Name of the user metadata in which the marker of a moved folder has its id.
 const FOLDER_ID: &str = "folder-id";
 
-/// Length of a digest in bytes.
+/// Name of the user metadata with the id of a file.
+const FILE_ID: &str = ":id";
+
+/// Length of a digest and of an id in bytes.
 const DIGEST_BYTES: usize = 12;
+
+/// The id of a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct FileId([u8; DIGEST_BYTES]);
+
+impl FileId {
+    /// Returns the id of the file that has a key and this version.
+    pub fn of(bucket: BucketId, key: &str, version: &Object) -> Self {
+        Self::stored_in(version).unwrap_or_else(|| Self::of_key(bucket, key))
+    }
+
+    /// Returns the id of a file that stores none.
+    pub fn of_key(bucket: BucketId, key: &str) -> Self {
+        Self(short_digest(&[&bucket.0.to_string(), key]))
+    }
+
+    /// Returns the id that a version stores. Versions from before format 14 and new temporary files have none.
+    pub fn stored_in(version: &Object) -> Option<Self> {
+        let (_, text) = version.body.user_metadata.iter().find(|(name, _)| name == FILE_ID)?;
+        let mut id = [0; DIGEST_BYTES];
+        hex::decode_to_slice(text, &mut id).ok().map(|()| Self(id))
+    }
+
+    /// Returns the id that a file takes along when it moves from a key to the bucket `target`.
+    pub(super) fn moving((source, key): (&Bucket, &str), version: &Object, target: &Bucket) -> Option<Self> {
+        if !has_marks(source) || !has_marks(target) || is_folder(key) {
+            return None;
+        }
+        Self::stored_in(version).or_else(|| (!is_temporary(key)).then(|| Self::of_key(source.id, key)))
+    }
+
+    pub(super) fn random(entropy: &dyn Entropy) -> Self {
+        let mut id = [0; DIGEST_BYTES];
+        entropy.fill(&mut id);
+        Self(id)
+    }
+
+    /// Replaces the id in the user metadata of a version.
+    pub(super) fn store(id: Option<Self>, metadata: &mut Vec<(String, String)>) {
+        metadata.retain(|(name, _)| name != FILE_ID);
+        metadata.extend(id.map(|id| (FILE_ID.to_owned(), id.to_string())));
+    }
+}
+
+impl std::fmt::Display for FileId {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&hex::encode(self.0))
+    }
+}
+
+fn short_digest(texts: &[&str]) -> [u8; DIGEST_BYTES] {
+    let add = |digest: Sha256, text: &&str| digest.chain_update(text.len().to_be_bytes()).chain_update(text);
+    let digest = texts.iter().fold(Sha256::new(), add).finalize();
+    std::array::from_fn(|index| digest[index])
+}
 
 /// Returns a short digest of some texts.
 pub fn digest(texts: &[&str]) -> String {
-    let add = |digest: Sha256, text: &&str| digest.chain_update(text.len().to_be_bytes()).chain_update(text);
-    hex::encode(&texts.iter().fold(Sha256::new(), add).finalize()[..DIGEST_BYTES])
+    hex::encode(short_digest(texts))
 }
 
-/// Returns the id of a file.
-pub fn file_id(bucket: BucketId, key: &str) -> String {
-    digest(&[&bucket.0.to_string(), key])
+/// Returns the digest of a key.
+pub(super) fn key_id(bucket: BucketId, key: &str) -> String {
+    FileId::of_key(bucket, key).to_string()
 }
 
 /// Returns the metadata that gives an id to the folder at a key.
 fn bound_id(id: &str, bucket: BucketId, key: &str, epoch: &FolderEpoch) -> String {
-    format!("{id}{}", digest(&[id, &file_id(bucket, key), &epoch.of_ids]))
+    format!("{id}{}", digest(&[id, &key_id(bucket, key), &epoch.of_ids]))
 }
 
 impl Folders<'_> {
@@ -50,7 +113,7 @@ impl Folders<'_> {
         key: &str,
         marker: Option<&Object>,
     ) -> Result<String, Error> {
-        let Some(epoch) = epoch else { return Ok(file_id(bucket, key)) };
+        let Some(epoch) = epoch else { return Ok(key_id(bucket, key)) };
         // Clients of S3 can write any metadata.
         let is_id = |text: &&str| hex::decode_to_slice(text, &mut [0; DIGEST_BYTES]).is_ok();
         let mut metadata = marker.iter().flat_map(|marker| &marker.body.user_metadata);
@@ -61,7 +124,7 @@ impl Folders<'_> {
             return Ok(id.to_owned());
         }
         let moved = self.store.metadata.get::<Empty>(&files::folder_moved(bucket, key)).await?;
-        Ok(digest(&[&file_id(bucket, key), &epoch.of_ids, &moved.map_or(0, |row| row.revision).to_string()]))
+        Ok(digest(&[&key_id(bucket, key), &epoch.of_ids, &moved.map_or(0, |row| row.revision).to_string()]))
     }
 
     /// Writes the id of a folder into the metadata of the marker at its new place. The move must write the row [`files::folder_moved`].

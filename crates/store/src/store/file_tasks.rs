@@ -13,6 +13,7 @@ use futures_util::StreamExt as _;
 use futures_util::stream;
 
 use super::ObjectIndex;
+use super::file_ids::FileId;
 use crate::base::BucketId;
 use crate::base::Caller;
 use crate::base::Identity;
@@ -414,6 +415,8 @@ impl TaskStep<'_> {
             new.user_metadata.push((FILE_DATE.to_owned(), head.modified.as_secs().to_string()));
         }
         let places = [(&self.source.record, from.as_str()), (&self.target.record, to.as_str())];
+        let id = FileId::moving(places[0], &source.record, &self.target.record);
+        FileId::store(id.filter(|_| self.task.kind == FileTaskKind::Move), &mut new.user_metadata);
         let takes_id = self.task.kind == FileTaskKind::Move
             && is_folder(from.as_str())
             && self.store.folders().keep_folder_id(places, &source.record, &mut new.user_metadata).await?;

@@ -169,6 +169,24 @@ impl SharedPaths<'_> {
         Ok(())
     }
 
+    /// Resumes those links and shares of a deleted backup file that it had taken along from `key`, in the transaction that writes
+    /// the new content there. `from` is its earlier key, if it arrives by a rename.
+    pub(super) async fn resume_from_backup(
+        self,
+        transaction: &mut Transaction,
+        key: &str,
+        from: Option<&str>,
+        backup: &TrashKey,
+    ) -> Result<(), Error> {
+        // One transaction can change the list of a key only once, and the rename brings that of the temporary file.
+        if let Some(from) = from
+            && self.get(backup.bucket, from).await? != SharedPath::default()
+        {
+            return Ok(());
+        }
+        self.rebind(transaction, (backup.bucket, &suspended_key(backup)), Some(GrantHeir::Saved(key))).await
+    }
+
     /// Ends the grants that can no longer resume, among a page of lists. Returns the row after which the next call continues.
     /// A list that fails is passed to `set_aside`, and the others go on.
     pub async fn expire_suspended(

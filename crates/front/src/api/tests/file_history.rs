@@ -43,7 +43,7 @@ impl Person<'_> {
     }
 
     /// Returns the earlier versions of a file, in the order of their sizes.
-    async fn earlier(&self, key: &str) -> Vec<u64> {
+    pub(super) async fn earlier(&self, key: &str) -> Vec<u64> {
         let versions =
             column(&self.call("POST", "versions", json!({ "key": key })).await["versions"], "size");
         let mut sizes = Vec::from_iter(versions.iter().map(|size| size.as_u64().unwrap()));
@@ -70,7 +70,7 @@ impl Person<'_> {
         Box::pin(store.finish_restores()).await
     }
 
-    async fn size_of(&self, key: &str) -> usize {
+    pub(super) async fn size_of(&self, key: &str) -> usize {
         let (status, content) = self.s3("GET", (&self.home, key), "").await;
         assert_eq!(status, 200, "{key}");
         content.len()

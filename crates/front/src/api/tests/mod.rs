@@ -22,6 +22,7 @@ mod entrances;
 mod erasure;
 mod errors;
 mod file_history;
+mod file_ids;
 mod files;
 mod forms;
 mod grants;

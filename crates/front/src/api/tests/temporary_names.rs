@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use serde_json::json;
+
 use super::Server;
 use super::file_history::moment;
 use super::files::Person;
@@ -9,7 +11,7 @@ use crate::store::trash::entries::KeySelection;
 use crate::sys::timer::TestClock;
 
 /// Sends requests: `+KEY` writes `size` bytes, `*KEY` does so as the root user, `0KEY` writes an empty file, `-KEY` deletes, and `FROM>TO` renames.
-async fn play(person: &Person<'_>, steps: &str, size: u64) {
+pub(super) async fn play(person: &Person<'_>, steps: &str, size: u64) {
     for step in steps.split(' ') {
         match (step.split_at(1), step.split_once('>')) {
             (_, Some((from, to))) => person.rename_over(from, to).await,
@@ -67,6 +69,12 @@ async fn saves_through_unique_names_or_by_several_people_do_not_fill_the_trash()
         "0sedaBcd# +sedaBcd# sedaBcd#>d",
         "+.d.Abcd# +.d.Abcd# .d.Abcd#>d",
         "d>d~ 0d +d",
+        // Python's `tempfile`, and Node's `write-file-atomic`.
+        "+tmpk3_x9z# tmpk3_x9z#>d",
+        "+d.40961287# d.40961287#>d",
+        // Vim and Python on a mounted drive.
+        "d>d~ -d~ +d",
+        "0tmpk3_x9z# tmpk3_x9z#>d +d",
         // A session of Emacs.
         "d>d~ +d +d",
     ] {
@@ -131,4 +139,41 @@ async fn the_first_content_of_a_file_that_was_created_empty_outlasts_thinning() 
     let ada = server.registered("ada", 1000).await;
     play(&ada, "0doc +doc", 77).await;
     assert_eq!(outlasting(&ada, "doc", 77).await, 1);
+}
+
+#[actix_rt::test]
+async fn a_file_keeps_versions_and_share_whenever_its_backup_file_goes() {
+    for steps in ["d>d~ +d", "d>d~ 0d +d", "d>d~ -d~ +d", "+n.tmp d>o.tmp -o.tmp n.tmp>d", "d>d~ +d -d~"] {
+        let server = Server::new();
+        let (ada, bob) = (server.registered("ada", 10_000).await, server.registered("bob", 1).await);
+        play(&ada, "+d", 1).await;
+        ada.call("PUT", "shares", json!({ "key": "d", "name": "bob", "access": "read" })).await;
+        for size in 2..=4 {
+            play(&ada, steps, size).await;
+        }
+        assert_eq!((ada.earlier("d").await, ada.bin().await.len()), (vec![1, 2, 3], 0), "{steps}");
+        assert_eq!(bob.s3("GET", (&ada.home, "d"), "").await, (200, "xxxx".to_owned()), "{steps}");
+    }
+}
+
+#[actix_rt::test]
+async fn a_backup_file_that_stays_neither_takes_versions_along_nor_a_restore_its_file() {
+    let Some(clock) = TestClock::take() else { return };
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    play(&ada, "+d", 100).await;
+    let mut times = Vec::new();
+    for size in 101..=130 {
+        play(&ada, "d>d~ +d", size).await;
+        times.push((moment(&server).await, size as usize));
+    }
+    clock.advance(Duration::from_secs(600));
+    let versions = ada.earlier("d").await;
+    assert!(versions[0] == 100 && (2..10).contains(&versions.len()), "{versions:?}");
+    ada.remove("d~").await;
+    ada.call("POST", "purge", json!({ "keys": ["d~"] })).await;
+    assert_eq!(ada.earlier("d").await, versions);
+    let (time, size) = times[10];
+    ada.restore_to(time).await.unwrap();
+    assert!((100..=size).contains(&ada.size_of("d").await));
 }

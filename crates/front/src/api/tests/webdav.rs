@@ -20,7 +20,7 @@ use crate::sys::disk::Disk as _;
 use crate::sys::disk::RealDisk;
 
 /// The password with which people register in these tests.
-const PASSWORD: &str = "First-pass1";
+pub(super) const PASSWORD: &str = "First-pass1";
 
 impl Server {
     /// Sends a GET from the address 192.0.2.`host`. `credentials` is `NAME:PASSWORD`.

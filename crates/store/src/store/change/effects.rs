@@ -31,7 +31,6 @@ use crate::store::Object;
 use crate::store::Store;
 use crate::store::audit::AuditedRemoval;
 use crate::store::authors::Author;
-use crate::store::authors::AuthorRole;
 use crate::store::blobs::recode::enqueue_recodes;
 use crate::store::folder_marks;
 use crate::store::jobs::events::ObjectChange;
@@ -40,7 +39,7 @@ use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::receipts::Receipt;
 use crate::store::sharing::GrantHeir;
 use crate::store::trash::Trash;
-use crate::store::trash::entries::BY_SERVER;
+use crate::store::trash::entries::remove_notes;
 use crate::store::trash::key_history::is_save;
 use crate::store::trash::key_history::is_temporary;
 use crate::store::trash::saves::may_be_backup;
@@ -267,17 +266,20 @@ impl<'a> KeyChange<'a> {
             Box::pin(self.require_place_in_tree()).await?;
         }
         // With versioning, a rename does not name its source.
-        let (from, is_new) =
-            (transition.renamed_from(), self.attempt.is_client_write && !self.cause.is_rename());
-        let may_be_save =
-            (is_new || from.is_some()) && transition.gains_object() && folder_marks::has_marks(key.bucket());
+        let may_be_save = (self.writes_new_content() || transition.renamed_from().is_some())
+            && transition.gains_object()
+            && folder_marks::has_marks(key.bucket());
         if may_be_save && self.author() != Some(Author::Visitor) {
-            Box::pin(self.return_grants(transition)).await?;
+            Box::pin(self.complete_save(transition)).await?;
         }
         let (loses_object, mut saved) = (transition.loses_object(), None);
         let is_deletion = loses_object && matches!(self.cause, Cause::Request(_)) && !self.cause.is_rename();
-        if is_deletion && self.keeps_files() && may_be_backup(key.key.as_str()) {
-            saved = Box::pin(store.trash().finish_save(self.rows(), key)).await?;
+        if is_deletion
+            && self.keeps_files()
+            && may_be_backup(key.key.as_str())
+            && let Some(backup) = transition.removed.first()
+        {
+            saved = Box::pin(store.trash().finish_save(self.rows(), (key, &backup.record))).await?;
         }
         if !(loses_object && key.versioning == Versioning::Never) {
             store.outbox().schedule_lifecycle_task(self.rows(), key)?;
@@ -285,10 +287,20 @@ impl<'a> KeyChange<'a> {
         Ok(saved)
     }
 
-    /// Gives a new object the links and shares that its key has lost in an earlier step of a save.
-    async fn return_grants(&mut self, transition: &VersionTransition<'_>) -> Result<(), Error> {
+    /// Gives a new object the versions, links and shares that its key has lost in an earlier step of a save.
+    async fn complete_save(&mut self, transition: &VersionTransition<'_>) -> Result<(), Error> {
         let (sharing, key, from) = (self.store.sharing(), self.key, transition.renamed_from());
-        let path = (key.bucket, key.key.as_str());
+        let (path, store) = ((key.bucket, key.key.as_str()), self.store);
+        if let Some(departure) = self.attempt.departure.take() {
+            let written = transition.added.first().map(|new| new.version.object.head.modified);
+            let at = written.filter(|_| from.is_none()).unwrap_or_else(|| store.now());
+            if let Some(backup) = store.trash().record_save(self.rows(), key.bucket(), &departure, at).await?
+            {
+                return sharing
+                    .resume_from_backup(self.rows(), path.1, from.map(|(from, _)| from), &backup)
+                    .await;
+            }
+        }
         if sharing.return_from_backup(self.rows(), path, from).await? {
             return Ok(());
         }
@@ -345,10 +357,18 @@ impl<'a> KeyChange<'a> {
             // In all other cases, the next version or the entry of the new key names the author.
             let needs_actor = entry.0 == TrashKind::Deleted || matches!(self.cause, Cause::Restore(_));
             let actor = self.author().filter(|_| needs_actor);
+            let (trash, backup_key) = (trash.with_flags(flags), self.attempt.backup_key.clone());
             // Its future would enlarge that of every request.
-            return Box::pin(trash.with_flags(flags).keep_version(self.rows(), key, version, entry, actor))
-                .await
-                .map(Some);
+            return Box::pin(trash.keep_version(
+                self.rows(),
+                key,
+                version,
+                entry,
+                actor,
+                backup_key.as_deref(),
+            ))
+            .await
+            .map(Some);
         }
         let has_files =
             objects.release_content(self.rows(), || key.owner(version.head.version), version).await?;
@@ -473,9 +493,7 @@ impl<'a> KeyChange<'a> {
         let (id, size) = (version.object.head.version, version.object.head.size);
         self.rows().count(key.bucket, UsageDelta::new(1, size as i64));
         self.note_past(provenance, &version.object.head)?;
-        // A restored version comes with the record of its entry.
-        AuthorRole::Actor.write(&mut version.object, None);
-        version.object.body.user_metadata.retain(|(name, _)| name != BY_SERVER);
+        remove_notes(&mut version.object);
         let compresses = !version.inline.is_empty() && store.compresses(key.bucket())?;
         version.write_content(self.rows(), || key.owner(id), compresses);
         store.outbox().schedule_move(self.rows(), key, &version.object);

@@ -14,6 +14,7 @@
 //! - A version and its effects are one commit.
 
 mod effects;
+mod identity;
 mod placement;
 mod tree;
 
@@ -28,6 +29,7 @@ use super::commit::CommitOutcome;
 use super::commit::StagedBlobs;
 use super::folder_marks;
 use super::objects::versioned_key::VersionedKey;
+use super::trash::entries::TrashEntry;
 use crate::base::Timestamp;
 use crate::meta::Expect;
 use crate::meta::Transaction;
@@ -81,6 +83,10 @@ struct ChangeAttempt {
     is_client_write: bool,
     /// `true` if it renames a temporary file to its real name. A refusal would leave that name without a file.
     leaves_temporary_name: bool,
+    /// The new key, if it renames a file to the name of a program's backup file. The entry at the old key names it.
+    backup_key: Option<String>,
+    /// That entry, if it writes the new content of such a save.
+    departure: Option<Box<TrashEntry>>,
     /// `true` if a rule of the bucket or a restore to a time makes the change. Its entries in the trash say so.
     is_by_server: bool,
     /// Versions for the audit log.

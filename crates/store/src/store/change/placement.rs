@@ -166,6 +166,11 @@ impl KeyChange<'_> {
         heir: Option<&str>,
     ) -> Result<(), Error> {
         let (key, id) = (self.key, version.object.head.version);
+        if self.assigns_id(&version.object) {
+            // Its future would enlarge that of every request.
+            Box::pin(self.assign_id(&mut version.object, latest.as_ref().map(|it| &it.record), provenance))
+                .await?;
+        }
         let mut transition = VersionTransition { heir, ..VersionTransition::default() };
         match latest {
             Some(old) if old.record.head.version.is_same(id) => transition.removed = vec![old],
@@ -217,7 +222,7 @@ impl KeyChange<'_> {
         VersionId::new(self.store.metadata.newest_commit().max(minimum).max(now), count)
     }
 
-    async fn newest_noncurrent(&self) -> Result<Option<Object>, Error> {
+    pub(super) async fn newest_noncurrent(&self) -> Result<Option<Object>, Error> {
         let prefix = keys::versions_of(self.key.bucket, self.key.key.as_str());
         // The first two rows after that of the latest delete marker are the null version and the newest of the others.
         let rows =

@@ -16,6 +16,7 @@ use crate::store::UpdateError;
 use crate::store::buckets::Bucket;
 use crate::store::change::KeyChange;
 use crate::store::change::Provenance;
+use crate::store::file_ids::FileId;
 use crate::store::folder_marks;
 use crate::store::receipts::Receipt;
 use crate::store::sharing::is_folder;
@@ -64,6 +65,8 @@ impl<'a> ObjectIndex<'a> {
         let RenameInput { bucket, from, source, to, retention, owner, cause } = input;
         let mut object = source.record.clone();
         object.body.retention = Retention::stricter(object.body.retention, retention);
+        let id = FileId::moving((&bucket.record, from.as_str()), &source.record, &bucket.record);
+        FileId::store(id, &mut object.body.user_metadata);
         let Some(mut pending) = self.sharing_content(&source.record, object).await? else {
             return Ok(CopyOutcome::SourceChanged);
         };

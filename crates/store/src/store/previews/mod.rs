@@ -17,7 +17,7 @@ use super::Error;
 use super::Object;
 use super::Store;
 use super::file_ids::digest;
-use super::file_ids::file_id;
+use super::file_ids::key_id;
 use crate::base::BucketId;
 use crate::crypto;
 use crate::crypto::BodyKey;
@@ -86,7 +86,7 @@ impl PreviewSubject<'_> {
 impl PreviewName<'_> {
     /// Returns the name of the preview of a folder.
     pub fn of_folder(bucket: BucketId, folder: &str) -> Self {
-        let row = SystemRow::Preview.key(file_id(bucket, folder));
+        let row = SystemRow::Preview.key(key_id(bucket, folder));
         Self { row, source: keys::current(bucket, folder), fingerprint: String::new(), data_key: None }
     }
 }

@@ -36,7 +36,10 @@ const RENAMED_FROM: &str = "from";
 const IS_SAVE: &str = ":save";
 
 /// Name of the user metadata that marks the entry of a change which no client has asked for.
-pub(in crate::store) const BY_SERVER: &str = ":server";
+const BY_SERVER: &str = ":server";
+
+/// Name of the user metadata that ties a file to the backup file of its save. The entry at each of the two keys has the other one.
+const BACKUP: &str = ":backup";
 
 /// An entry of the trash.
 #[derive(Debug, Clone)]
@@ -75,9 +78,14 @@ impl Trash<'_> {
         object: &records::Object,
         (kind, keep): (TrashKind, Duration),
         actor: Option<Author>,
+        backup_key: Option<&str>,
     ) -> Result<TrashId, Error> {
-        let signed = actor.map(|actor| with_actor(object.clone(), Some(&actor)));
-        let name = self.add(transaction, versioned_key, (kind, keep), signed.as_ref().unwrap_or(object));
+        let mut noted = actor.map(|actor| with_actor(object.clone(), Some(&actor)));
+        if let Some(key) = backup_key.filter(|_| kind == TrashKind::Renamed) {
+            let metadata = &mut noted.get_or_insert_with(|| object.clone()).body.user_metadata;
+            metadata.push((BACKUP.to_owned(), key.to_owned()));
+        }
+        let name = self.add(transaction, versioned_key, (kind, keep), noted.as_ref().unwrap_or(object));
         for blob in self.store.objects().referenced_blobs(object).await? {
             transaction.delete(keys::blobref(blob, &versioned_key.owner(object.head.version)));
             transaction.put_empty(keys::blobref(blob, &name.entry()));
@@ -140,6 +148,21 @@ impl Trash<'_> {
             self.add(transaction, to, (TrashKind::Added, keep), &with_actor(entry, actor));
         }
         Ok(())
+    }
+
+    /// Turns the arrival by a rename into that of a copy of the file `saved`, whose history it does not share.
+    pub(super) async fn note_backup(
+        self,
+        transaction: &mut Transaction,
+        bucket: &records::Bucket,
+        arrival: &TrashEntry,
+        saved: &str,
+    ) -> Result<(), Error> {
+        let mut copy = arrival.clone();
+        copy.version.record.body.user_metadata = vec![(BACKUP.to_owned(), saved.to_owned())];
+        // A standby takes an id that it knows for the entry that it has.
+        let id = TrashId { number: arrival.name.id.number.wrapping_add(1), ..arrival.name.id };
+        self.move_entry(transaction, bucket, &copy, id).await
     }
 
     /// Deletes an entry in a transaction, and gives its content to the entry `heir`, which the caller writes.
@@ -287,12 +310,27 @@ impl TrashEntry {
 
     /// Returns whether the entry records that a restore has brought an object back.
     pub(super) fn is_restore(&self) -> bool {
-        self.name.id.kind == TrashKind::Added && self.renamed_from().is_none()
+        self.name.id.kind == TrashKind::Added && self.renamed_from().is_none() && self.backup_of().is_none()
     }
 
     /// Returns whether a lifecycle rule or a restore to a time has made the change.
     pub(super) fn is_by_server(&self) -> bool {
         self.version.record.body.user_metadata.iter().any(|(name, _)| name == BY_SERVER)
+    }
+
+    /// Returns the key of the backup file, if the entry records a rename with which programs begin a save.
+    pub(in crate::store) fn went_to_backup(&self) -> Option<&str> {
+        self.backup_note().filter(|_| self.name.id.kind == TrashKind::Renamed)
+    }
+
+    /// Returns the key of the saved file, if the entry records the arrival of its backup file.
+    pub(super) fn backup_of(&self) -> Option<&str> {
+        self.backup_note().filter(|_| self.name.id.kind == TrashKind::Added)
+    }
+
+    fn backup_note(&self) -> Option<&str> {
+        let metadata = &self.version.record.body.user_metadata;
+        metadata.iter().find(|(name, _)| name == BACKUP).map(|(_, key)| key.as_str())
     }
 
     /// Returns the size for which the entry counts.
@@ -340,6 +378,12 @@ pub(crate) fn write_rows(
     transaction.put(name.by_time(), expiry);
     transaction.count_trash(name.bucket, UsageDelta::new(1, counted_bytes(name.id, object) as i64));
     entry
+}
+
+/// Removes what the record of an entry says about its change, because it becomes a version again.
+pub(in crate::store) fn remove_notes(version: &mut records::Object) {
+    AuthorRole::Actor.write(version, None);
+    version.body.user_metadata.retain(|(name, _)| name != BY_SERVER && name != BACKUP);
 }
 
 /// Returns the record of an entry with the author of its change.

@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::collections::VecDeque;
 
 use super::key_history::FileAt;
+use super::key_history::SAVE_TIME;
 use super::key_history::is_same_write;
 use super::key_history::is_temporary;
 use super::pages::PAGE;
@@ -70,9 +71,11 @@ impl Trash<'_> {
 
     /// Returns the earlier versions of a file, newest first. Those from before a rename have its earlier key.
     pub async fn versions(self, bucket: BucketId, key: &str) -> Result<Vec<TrashEntry>, Error> {
-        // Windows creates a file empty before it writes the content.
-        let is_placeholder =
-            |entry: &TrashEntry| entry.version.record.head.size == 0 && is_temporary(&entry.name.key);
+        // Windows and davfs2 create a file empty before they write the content.
+        let is_placeholder = |TrashEntry { name, version }: &TrashEntry| {
+            let head = &version.record.head;
+            head.size == 0 && (is_temporary(&name.key) || name.id.at.distance(head.modified) <= SAVE_TIME)
+        };
         let entries = self.entries_of_file(bucket, key).await?;
         let mut versions =
             Vec::from_iter(entries.into_iter().filter(|entry| entry.is_removal() && !is_placeholder(entry)));

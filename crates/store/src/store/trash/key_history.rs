@@ -119,7 +119,7 @@ impl KeyHistory {
         let (entry, earlier) = (&self.entries[index], &self.entries[..index]);
         let origin = match entry.renamed_from() {
             _ if self.is_purge(index) => index - 1,
-            _ if entry.name.id.kind != TrashKind::Added => return None,
+            None if !entry.is_restore() => return None,
             Some(_) => {
                 let deleted = earlier.last().filter(|last| last.name.id.kind == TrashKind::Deleted)?;
                 let is_save =

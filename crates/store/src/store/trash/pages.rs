@@ -136,7 +136,11 @@ impl Trash<'_> {
     }
 
     /// Returns the last entries of a key, oldest first.
-    pub(super) async fn last_entries(self, bucket: BucketId, key: &str) -> Result<Vec<TrashEntry>, Error> {
+    pub(in crate::store) async fn last_entries(
+        self,
+        bucket: BucketId,
+        key: &str,
+    ) -> Result<Vec<TrashEntry>, Error> {
         self.entries_up_to((bucket, key), None, None).await
     }
 

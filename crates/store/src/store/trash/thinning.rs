@@ -26,6 +26,9 @@ use crate::meta::records;
 use crate::store::Error;
 use crate::store::authors::AuthorRole;
 
+/// Number of new files that can be renamed over one file before these renames count as the saves of a program.
+const RENAMES_BY_HAND_MAX: usize = 2;
+
 /// A change that the history can do without.
 pub(super) struct Dispensable {
     /// The time for which its result was current, divided by its age.
@@ -67,21 +70,10 @@ impl KeyHistory {
             && !self.entries.iter().any(is_older_version)
     }
 
-    /// Returns whether the file with these entries has taken its key just after another file was renamed away, and has left for the
-    /// backup file `KEY~`. It is then one more session of an editor, and its first version is not the original.
-    fn is_later_session(&self, entries: &[&TrashEntry], arrival: &TrashEntry) -> bool {
-        let Some(first) = entries.first() else { return false };
-        let before = self.entries.iter().rfind(|it| it.name.id < first.name.id);
-        arrival.name.key.strip_suffix('~') == Some(self.key())
-            && before.is_some_and(|before| {
-                before.name.id.kind == TrashKind::Renamed
-                    && before.name.id.at.distance(first.version.record.head.modified) <= SAVE_TIME
-            })
-    }
-
     /// Returns changes that can be dropped independently of each other.
     pub(super) fn dispensable(&self, now: Timestamp) -> Vec<Dispensable> {
-        let at = |index| self.undone_deletion(index).or_else(|| self.superseded(index, now));
+        let saves = self.saves();
+        let at = |index| self.undone_deletion(index).or_else(|| self.superseded(index, &saves, now));
         let temporary = (0..self.entries.len()).filter_map(|index| self.deleted_temporary(index));
         let others = (0..self.entries.len()).filter_map(|index| Some((index, at(index)?)));
         let mut found = Vec::from_iter(temporary.chain(others));
@@ -97,6 +89,23 @@ impl KeyHistory {
             is_free
         });
         found.into_iter().map(|(_, change)| change).collect()
+    }
+
+    /// Returns for each entry whether it is the arrival of content that a program has written to replace the file. Temporary names show
+    /// that. So does a habit, because programs make up all kinds of names.
+    fn saves(&self) -> Vec<bool> {
+        let mut earlier_renames = 0;
+        let is_save = |(index, arrival): (usize, &TrashEntry)| {
+            if index > 0 && !self.is_one_file(index - 1, index) {
+                earlier_renames = 0;
+            }
+            let is_new = arrival.renamed_from().is_some()
+                && self.content_after(index).is_some_and(|content| is_own_and_new(content, arrival));
+            let is_habit = earlier_renames >= RENAMES_BY_HAND_MAX;
+            earlier_renames += usize::from(is_new && !arrival.completes_save());
+            is_new && (is_habit || arrival.completes_save())
+        };
+        self.entries.iter().enumerate().map(is_save).collect()
     }
 
     /// Returns a deletion and its undo, which have left the file as it was.
@@ -121,18 +130,16 @@ impl KeyHistory {
     }
 
     /// Returns the version or the metadata that has followed that of an entry, if a later one has replaced it too.
-    fn superseded(&self, index: usize, now: Timestamp) -> Option<Dispensable> {
+    fn superseded(&self, index: usize, saves: &[bool], now: Timestamp) -> Option<Dispensable> {
         let (earlier, kind) = (&self.entries[index], |entry: &TrashEntry| entry.name.id.kind);
         // A file that was renamed over another stays, unless a program has written it for that purpose.
-        let is_save = |arrival: &TrashEntry| {
-            let is_new = || self.content_after(index).is_some_and(|content| is_own_and_new(content, arrival));
-            arrival.renamed_from().is_some() && is_temporary(&earlier.name.key)
-                || arrival.completes_save() && is_new()
+        let belongs_to_next = |other: &usize| {
+            let entry = &self.entries[*other];
+            let is_save = saves[*other]
+                || entry.backup_of().or(entry.renamed_from()).is_some() && is_temporary(&earlier.name.key);
+            earlier.is_removal() && (kind(entry) == TrashKind::Changed || is_save)
         };
-        let belongs_to_next = |entry: &&TrashEntry| {
-            earlier.is_removal() && (kind(entry) == TrashKind::Changed || is_save(entry))
-        };
-        let next = index + 1 + self.entries[index + 1..].iter().take_while(belongs_to_next).count();
+        let next = index + 1 + (index + 1..self.entries.len()).take_while(belongs_to_next).count();
         let later = self.entries.get(next)?;
         // A restore finds its file by the content of the deletion.
         let is_restored = kind(later) == TrashKind::Deleted
@@ -204,13 +211,12 @@ impl Trash<'_> {
             let earlier = history.entries_of(FileAt::Rename(entry.name.id));
             // Some clients create each file empty, before they write its content.
             let is_version = |it: &TrashEntry| it.is_removal() && it.version.record.head.size > 0;
-            let has_own_versions = !is_temporary(from) && !history.is_later_session(&earlier, entry);
             let is_step_of_save = |it: &TrashEntry| {
                 entry.completes_save()
                     && entry.name.id.at.distance(it.version.record.head.modified) <= SAVE_TIME
             };
             let has_past = |it: &&TrashEntry| {
-                it.is_restore() || is_version(it) && has_own_versions && !is_step_of_save(it)
+                it.is_restore() || is_version(it) && !is_temporary(from) && !is_step_of_save(it)
             };
             renames += 1;
             let is_original = earlier.last().is_some_and(|last| history.has_lost_original(last, entry));

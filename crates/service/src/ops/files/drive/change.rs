@@ -32,7 +32,6 @@ use crate::s3::condition::WriteConditions;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::store::authors::IMPLIED_MARKER;
-use crate::store::file_ids::file_id;
 use crate::store::records::FileTask;
 use crate::store::records::FileTaskItem;
 use crate::store::records::FileTaskKind;
@@ -135,7 +134,7 @@ impl Drive<'_> {
         let etag =
             if let Some(Occupant::File(file)) = &from.occupant { Some(file.record.head.etag) } else { None };
         let id = match from.is_file() {
-            true => file_id(to.bucket.id(), &to.path.stem),
+            true => self.written_id((&to.bucket, &to.path.stem), None).await?,
             false => self.folder_id(&to.bucket, &to.path.folder()).await?,
         };
         Ok(WrittenEntry { id, etag, is_new: to.occupant.is_none() })

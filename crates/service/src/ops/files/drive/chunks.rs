@@ -36,7 +36,6 @@ use crate::store::Completion;
 use crate::store::PARTS_MAX;
 use crate::store::UploadQuery;
 use crate::store::file_ids::digest;
-use crate::store::file_ids::file_id;
 use crate::store::records::ObjectHead;
 use crate::store::records::Part;
 use crate::store::records::PartEntry;
@@ -304,6 +303,7 @@ impl Drive<'_> {
                 Ok(uploads.complete_as(source, (&bucket.row, &key), &new, plan, check).await?)
             });
         let etag = joined.await?.ok_or_else(not_found)?.etag;
-        Ok(WrittenEntry { id: file_id(bucket.id(), &path.stem), etag: Some(etag), is_new: old.is_none() })
+        let id = self.written_id((&bucket, &path.stem), old.as_ref()).await?;
+        Ok(WrittenEntry { id, etag: Some(etag), is_new: old.is_none() })
     }
 }

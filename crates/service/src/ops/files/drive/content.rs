@@ -37,7 +37,6 @@ use crate::store;
 use crate::store::ByteSource;
 use crate::store::Object;
 use crate::store::ObjectReader;
-use crate::store::file_ids::file_id;
 use crate::store::file_tasks::FILE_DATE;
 use crate::thumbnail::picture_type;
 use crate::thumbnail::type_by_extension;
@@ -196,7 +195,8 @@ impl Drive<'_> {
         let old = self.prepare_file((&bucket, path), met).await?;
         let attributes = new.attributes(&path.stem, old.as_ref());
         let etag = self.put_object((&bucket, &path.stem), attributes, met.on(path), body).await?;
-        Ok(WrittenEntry { id: file_id(bucket.id(), &path.stem), etag: Some(etag), is_new: old.is_none() })
+        let id = self.written_id((&bucket, &path.stem), old.as_ref()).await?;
+        Ok(WrittenEntry { id, etag: Some(etag), is_new: old.is_none() })
     }
 
     /// Creates a folder.

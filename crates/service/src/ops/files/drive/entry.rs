@@ -27,9 +27,10 @@ use crate::s3::checksum::ChecksumAlgorithm;
 use crate::s3::checksum::ChecksumType;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
+use crate::store::Object;
 use crate::store::Store;
+use crate::store::file_ids::FileId;
 use crate::store::file_ids::digest;
-use crate::store::file_ids::file_id;
 use crate::store::folder_marks::FolderEpoch;
 use crate::store::records;
 use crate::store::records::DriveLock;
@@ -39,7 +40,7 @@ use crate::store::records::DriveLock;
 pub struct DriveEntry {
     /// Empty for the entry that a call names, and a path for the result of a search.
     pub name: String,
-    /// That of a folder stays when it moves.
+    /// In homes and team folders, it stays when the file or folder moves.
     pub id: String,
     pub is_folder: bool,
     pub size: u64,
@@ -82,7 +83,6 @@ pub(super) struct EntryMaker {
 impl EntryMaker {
     fn entry(&self, key: &str, object: Option<&records::Object>) -> DriveEntry {
         DriveEntry {
-            id: file_id(self.bucket, key),
             // Sync clients take a date of 0 for damage.
             date: object
                 .map_or(self.created, |object| FileFacts::of(object).date)
@@ -110,7 +110,8 @@ impl EntryMaker {
         };
         let (etag, content_type) =
             (head.etag.to_string(), Some(media_type(key, body.headers.content_type.as_deref()).to_owned()));
-        DriveEntry { size: head.size, etag, content_type, checksum, ..self.entry(key, Some(object)) }
+        let id = FileId::of(self.bucket, key, object).to_string();
+        DriveEntry { id, size: head.size, etag, content_type, checksum, ..self.entry(key, Some(object)) }
     }
 
     pub(super) async fn folder(
@@ -291,6 +292,21 @@ impl Drive<'_> {
             true => Ok(self.files.store().folders().folder_epoch(&bucket.row.record.name).await?),
             false => Ok(None),
         }
+    }
+
+    /// Returns the id of a file that was just written. It has kept that of the file which it has replaced.
+    pub(super) async fn written_id(
+        &self,
+        (bucket, key): (&OpenBucket, &str),
+        replaced: Option<&Object>,
+    ) -> Result<String, Error> {
+        let written = match replaced.is_none() && bucket.files.is_net_disk {
+            true => self.files.store().objects().get(bucket.id(), &object_key(key)?).await?,
+            false => None,
+        };
+        let file = replaced.or(written.as_ref());
+        let id = file.and_then(|file| FileId::stored_in(&file.record));
+        Ok(id.unwrap_or_else(|| FileId::of_key(bucket.id(), key)).to_string())
     }
 
     /// Returns the id of a folder, as a listing has it.

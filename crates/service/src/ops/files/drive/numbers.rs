@@ -1,4 +1,4 @@
-//! Finds a picture or film by the number that sync clients know it by. The number is a digest of the key, so a lookup searches the
+//! Finds a picture or film by the number that sync clients know it by. No row leads from a number to a key, so a lookup searches the
 //! libraries of the caller's places. It scans a place again only if no library has the number and the place may have changed.
 
 use super::BucketPath;
@@ -9,11 +9,12 @@ use super::entry::client_id;
 use super::not_found;
 use crate::base::BucketId;
 use crate::ops::Error;
+use crate::ops::files::object_key;
 use crate::ops::files::photos::library::LibraryAge;
 use crate::ops::files::photos::library::PhotoLibrary;
 use crate::ops::files::search::ROWS;
 use crate::ops::files::search::ROWS_MAX;
-use crate::store::file_ids::file_id;
+use crate::store::file_ids::FileId;
 
 /// Returns the number of the file or folder with an id. It has 52 bits, which JavaScript can represent.
 pub fn file_number(id: &str, fingerprint: &str) -> Option<u64> {
@@ -25,9 +26,8 @@ async fn key_in(library: &PhotoLibrary, bucket: BucketId, number: u64, fingerpri
     let numbers = library.numbers.get_or_init(|| async {
         let mut numbers = Vec::with_capacity(library.files.len());
         for files in library.files.chunks(ROWS) {
-            numbers.extend(
-                files.iter().map(|file| file_number(&file_id(bucket, &file.key), fingerprint).unwrap_or(0)),
-            );
+            let ids = files.iter().map(|file| file.id.unwrap_or_else(|| FileId::of_key(bucket, &file.key)));
+            numbers.extend(ids.map(|id| file_number(&id.to_string(), fingerprint).unwrap_or(0)));
             tokio::task::yield_now().await;
         }
         numbers
@@ -53,7 +53,16 @@ impl Drive<'_> {
     ) -> Result<BucketPath, Error> {
         let (service, caller) = (self.files.service, self.files.context.budget_holder());
         let known = &service.thumbnails.numbered;
-        if let Some((bucket, stem)) = known.get(&(caller.clone(), number)) {
+        // The file may have moved since it was found, and another one may have its key.
+        let is_at = async |bucket: BucketId, key: &str| {
+            let file = self.files.store().objects().get(bucket, &object_key(key)?).await?;
+            let id = file.map(|file| FileId::of(bucket, key, &file.record).to_string());
+            Ok::<_, Error>(id.and_then(|id| file_number(&id, fingerprint)) == Some(number))
+        };
+        if let Some((bucket, stem)) = known.get(&(caller.clone(), number))
+            && let Some(open) = self.files.find(&bucket).await?
+            && is_at(open.id(), &stem).await?
+        {
             return Ok(BucketPath { bucket, stem });
         }
         let (files, mut read) = (service.files(self.files.context).await?, 0);
@@ -75,7 +84,9 @@ impl Drive<'_> {
                     true => Some(files.library(&bucket, top, LibraryAge::Recent).await?),
                 };
                 let Some(library) = library else { continue };
-                if let Some(stem) = key_in(&library, bucket.id(), number, fingerprint).await {
+                if let Some(stem) = key_in(&library, bucket.id(), number, fingerprint).await
+                    && is_at(bucket.id(), &stem).await?
+                {
                     known.insert((caller, number), (name.clone(), stem.clone()));
                     return Ok(BucketPath { bucket: name.clone(), stem });
                 }

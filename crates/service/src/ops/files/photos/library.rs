@@ -21,6 +21,7 @@ use crate::store::Object;
 use crate::store::budget::Budget;
 use crate::store::budget::BudgetLimits;
 use crate::store::captures::content_id;
+use crate::store::file_ids::FileId;
 use crate::store::records;
 use crate::store::records::KeyHolder;
 use crate::store::sharing::is_folder;
@@ -50,6 +51,7 @@ const TURNS: BudgetLimits = BudgetLimits {
 /// A photo or film.
 pub(in crate::ops::files) struct MediaFile {
     pub(in crate::ops::files) key: Box<str>,
+    pub(in crate::ops::files) id: Option<FileId>,
     pub(super) facts: FileFacts,
     pub(super) content: u64,
     pub(super) is_film: bool,
@@ -135,6 +137,7 @@ impl MediaFile {
     pub(super) fn new(key: String, object: &records::Object) -> Self {
         let holder = object.body.encryption.as_ref().map(|encryption| &encryption.holder);
         Self {
+            id: FileId::stored_in(object),
             facts: FileFacts::of(object),
             content: content_id(&object.head),
             is_film: is_film_name(&key),
