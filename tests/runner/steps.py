@@ -163,6 +163,7 @@ STEPS = [
     with_three("suites", f"CONFORMANCE_THREE_DATABASES=1 {QUICK} conformance/run.sh bad-days/shared bad-days/stress webdav/shared"),
     Step("fleet-recovery", "conformance/fleet/recovery.py", (*EXTRA, "fleet"), load=0.5, needs=("server",), after=("build",)),
     Step("overload", "conformance/fleet/overload.py", EXTRA, load=2, needs=("server",), after=("build",)),
+    Step("office-year", f"HOLDALL_TEST_OFFICE_YEAR=1 {RUST} --needing HOLDALL_TEST_OFFICE_YEAR", EXTRA, load=1.5, needs=("build",)),
     clients("races", EXTRA),
     clients("aws-cli", EXTRA),
     clients("rclone", EXTRA, packages=("fusermount3:fuse3",)),

@@ -28,6 +28,7 @@ mod faults;
 #[allow(dead_code, reason = "shared with the tests of the APIs")]
 mod harness;
 mod model;
+mod office;
 mod operator;
 mod people;
 mod photos;
