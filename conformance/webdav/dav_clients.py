@@ -1,14 +1,11 @@
 """Real WebDAV clients: litmus, rclone, cadaver and davfs2."""
 
 import os
-import pathlib
-import shutil
-import subprocess
 
 import dav
+import drives
 from checks import MIB
 from checks import ODD_KEYS
-from checks import Skipped
 from checks import equal
 from checks import random_bytes
 from checks import true
@@ -84,20 +81,8 @@ def cadaver_works(site: Site) -> None:
 
 @check("davfs2 mounts the drive; files are written, appended to, renamed and removed")
 def davfs2_mounts(site: Site) -> None:
-    person, mount = site.person(), program("mount.davfs")
-    if os.geteuid() != 0 or not os.path.exists("/dev/fuse"):
-        raise Skipped("a mount needs root and FUSE")
-    top, cache, large = site.folder / "mounted", site.folder / "davfs2", random_bytes(9 * MIB)
-    top.mkdir()
-    cache.mkdir()
-    shutil.chown(cache, group="davfs2")
-    cache.chmod(0o775)
-    # With its default buffer, davfs2 1.6 cannot read folders on recent kernels.
-    (site.folder / "davfs2.conf").write_text(f"buf_size 64\ndelay_upload 0\ncache_dir {cache}\n")
-    done = mount.run(f"{site.url}/dav/", str(top), "-o", f"conf={site.folder}/davfs2.conf,username={person.name}",
-                     data=f"{person.app_password()}\n".encode())
-    true(done.returncode == 0, done.stderr.decode())
-    try:
+    person, large = site.person(), random_bytes(9 * MIB)
+    with drives.davfs2(site, person, "delay_upload 0") as top:
         (top / "a/b").mkdir(parents=True)
         for name, content in (("a/b/large", large), ("a/日本 語", b"one"), ("gone", b"x")):
             (top / name).write_bytes(content)
@@ -109,9 +94,6 @@ def davfs2_mounts(site: Site) -> None:
         person.s3("PUT", "new/from S3", b"three")
         until("the new file", lambda: "new" in os.listdir(top), 120)
         equal((top / "new/from S3").read_bytes(), b"three")
-    finally:
-        subprocess.run(["umount", top], check=True)
-        until("the end of davfs2", lambda: not any(pathlib.Path("/var/run/mount.davfs").glob(f"*{site.folder.name}*")), 60)
     equal(person.keys(), ["a/", "a/日本 語", "moved/", "moved/large", "new/from S3"])
     true((person.s3("GET", "a/日本 語"), person.s3("GET", "moved/large")) == (b"one two", large), "the contents")
 
