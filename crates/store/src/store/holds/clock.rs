@@ -86,30 +86,30 @@ impl Holds<'_> {
     }
 
     /// Places the hold for a jump. The correction of a fast clock ends its hold. That of a slow one is a jump of its own, because
-    /// what was written meanwhile seems old from then on. The holds of earlier jumps keep the real time that they have left.
+    /// what was written meanwhile seems old from then on. A hold that a fast clock skips is in force again after the correction.
     pub(super) async fn note_jump(self, from: Timestamp, to: Timestamp) -> Result<(), Error> {
         let jump = to.as_secs() as i64 - from.as_secs() as i64;
         self.change(|holds| {
-            holds.retain_mut(|hold| {
-                let HoldCause::ClockJump { seconds, until } = &mut hold.cause else { return true };
-                // Another server may have noticed the same jump, and moved the time already.
-                *until = to.plus(until.since(from).min(hold_for(*seconds)));
-                *until > to
-            });
-            let last = holds.iter().enumerate().rev().find_map(|(index, hold)| match hold.cause {
-                HoldCause::ClockJump { seconds, .. } => Some((index, seconds)),
-                _ => None,
-            });
-            let seconds = match last {
-                Some((index, ahead)) if ahead > 0 && jump < 0 => {
-                    holds.remove(index);
-                    ahead + jump
+            let mut earlier = Vec::new();
+            holds.retain(|hold| match hold.cause {
+                HoldCause::ClockJump { seconds, until } => {
+                    earlier.push((seconds, until));
+                    false
                 }
-                _ => jump,
+                _ => true,
+            });
+            let (last, skipped) = (earlier.pop(), earlier.pop());
+            let new = |seconds| Some((seconds, to.plus(hold_for(seconds))));
+            let jumps = match last {
+                Some((ahead, until)) if until > from && ahead > 0 && jump < 0 => [skipped, new(ahead + jump)],
+                Some((seconds, until)) if until > to && seconds.abs() > jump.abs() => [skipped, last],
+                _ => [last.filter(|(_, until)| from < *until && *until <= to), new(jump)],
             };
-            if seconds.unsigned_abs() >= JUMP_MIN.as_secs() {
-                holds
-                    .push(self.new_hold(HoldCause::ClockJump { seconds, until: to.plus(hold_for(seconds)) }));
+            for (seconds, until) in jumps.into_iter().flatten() {
+                if seconds.unsigned_abs() >= JUMP_MIN.as_secs() {
+                    let until = until.min(to.plus(hold_for(seconds)));
+                    holds.push(self.new_hold(HoldCause::ClockJump { seconds, until }));
+                }
             }
         })
         .await?;

@@ -88,6 +88,23 @@ async fn later_jumps_neither_shorten_nor_lengthen_a_hold() {
 }
 
 #[tokio::test]
+async fn a_stop_neither_renews_a_hold_nor_hides_the_correction_of_a_fast_clock() {
+    let before = |now: Timestamp, hours: u64| Timestamp::from_secs(now.as_secs() - hours * 3600);
+    let fixture = Fixture::new(1, 1);
+    let (holds, now) = (fixture.store.holds(), fixture.store.now());
+    // An outage of four days, and then runs that are too short to record their time.
+    for (from, to) in [(145, 49), (49, 25), (25, 1)] {
+        holds.note_jump(before(now, from), before(now, to)).await.unwrap();
+    }
+    assert!(!holds.is_held("trash").await.unwrap());
+    let (fast, later) = (before(now, 3).plus(2400 * HOUR), now.plus(2400 * HOUR));
+    for (from, to) in [(before(now, 3), fast), (fast, later), (later, now)] {
+        holds.note_jump(from, to).await.unwrap();
+    }
+    assert!(!holds.is_held("trash").await.unwrap());
+}
+
+#[tokio::test]
 async fn a_jump_that_two_servers_notice_has_one_length() {
     let Some(clock) = TestClock::take() else { return };
     let fixture = Fixture::new(1, 1);
