@@ -133,10 +133,10 @@ impl Setup {
             // Relaxed writes reach the disk in any order, so gaps after a crash are expected.
             Err(error) if self.durability == Durability::Relaxed && !wal::are_synced(&RealDisk, path) => {
                 tracing::warn!(%error, "the metadata has lost writes, which relaxed durability accepts");
-                Ok(())
             }
-            result => result,
+            result => result?,
         }
+        wal::check_stop(&RealDisk, path)
     }
 
     pub(super) fn write_options(&self) -> rocksdb::WriteOptions {

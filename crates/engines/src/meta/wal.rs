@@ -32,7 +32,6 @@ use super::error::MetadataErrorKind;
 use crate::sys::disk::Disk;
 use crate::sys::disk::NewFile;
 use crate::sys::disk::read_file;
-use crate::sys::disk::replace_file;
 
 const BLOCK: usize = 32 << 10;
 const HEADER: usize = 7;
@@ -57,8 +56,9 @@ const OTHER_TAGS: [u32; 3] = [3, 9, 203];
 /// Empty file in the directory of a replica whose last start had strict durability.
 const SYNCED: &str = "holdall-synced";
 
-/// File in the directory of a replica with the number and the length of the newest log at its last clean stop.
-const STOPPED: &str = "holdall-stopped";
+/// Prefix of a file in the directory of a replica. Its name has the number and the length of the newest log at the last clean
+/// stop. It is empty, so that it needs no space on a full disk.
+const STOPPED: &str = "holdall-stopped-";
 
 /// End of a log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,7 +78,7 @@ pub(super) fn check(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
         names.iter().filter_map(|name| Some((log_number(name)?, name))).collect();
     logs.sort_unstable();
     let oldest = manifest_of(disk, database).and_then(|path| scan(disk, &path).ok()).map(|it| it.oldest_log);
-    let (mut previous, stop) = (PreviousLogs::default(), last_stop(disk, database));
+    let mut previous = PreviousLogs::default();
     for (number, name) in logs {
         let path = database.join(name);
         let scan = scan(disk, &path).map_err(|error| Error::io("read", &path, &error))?;
@@ -91,12 +91,6 @@ pub(super) fn check(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
         }
         if oldest.is_some_and(|oldest| number >= oldest) {
             (previous.has_needed, previous.end_of_needed) = (true, scan.complete.or(previous.end_of_needed));
-        }
-        if let Some((_, length)) = stop.filter(|(log, _)| *log == number)
-            && scan.lost.is_none()
-            && scan.intact_bytes < length
-        {
-            return Err(shortened(&path, (scan.intact_bytes, length)));
         }
         match scan.log_end() {
             LogEnd::Clean => {}
@@ -174,24 +168,37 @@ pub(super) fn note_stop(
     let Some((number, name)) = names.iter().filter_map(|name| Some((log_number(name)?, name))).max() else {
         return Ok(());
     };
-    let (log, path) = (database.join(name), database.join(STOPPED));
+    let log = database.join(name);
     let length = disk.stat(&log).map_err(|error| Error::io("read", &log, &error))?.length;
     sync()?;
-    let line = format!("{number} {length}\n");
-    replace_file(disk, &path, line.as_bytes()).map_err(|error| Error::io("write", &path, &error))
+    let path = database.join(format!("{STOPPED}{number}-{length}"));
+    let written = match names.iter().find(|name| name.starts_with(STOPPED)) {
+        Some(old) => disk.rename(&database.join(old), &path),
+        None => disk.create(&path, NewFile::default()).map(drop),
+    };
+    written.map_err(|error| Error::io("write", &path, &error))
 }
 
-/// Returns what [`note_stop`] has recorded. RocksDB never reuses the number of a log, so an old record does no harm.
-fn last_stop(disk: &dyn Disk, database: &Path) -> Option<(u64, u64)> {
-    let line = String::from_utf8(read_file(disk, &database.join(STOPPED)).ok()?).ok()?;
-    let (number, length) = line.strip_suffix('\n')?.split_once(' ')?;
-    Some((number.parse().ok()?, length.parse().ok()?))
-}
-
-fn shortened(log: &Path, (intact, length): (u64, u64)) -> Error {
-    let why = "a start would lose acknowledged rows. Put the file back, or delete holdall-stopped beside it to accept the loss; \
-               see docs/guides/recovery.md";
-    Error::corrupt(format!("{} ({intact} intact bytes, {length} at the last stop)", log.display()), why)
+/// Fails if a log has fewer intact bytes than [`note_stop`] has recorded. RocksDB never reuses the number of a log, so an old
+/// record does no harm.
+pub(super) fn check_stop(disk: &dyn Disk, database: &Path) -> Result<(), Error> {
+    let names = names_in(disk, database)?;
+    let recorded = |name: &String| {
+        let (number, length) = name.strip_prefix(STOPPED)?.split_once('-')?;
+        let number = number.parse().ok()?;
+        let log = names.iter().find(|name| log_number(name) == Some(number))?;
+        Some((database.join(log), length.parse::<u64>().ok()?))
+    };
+    for (log, length) in names.iter().filter_map(recorded) {
+        let intact = scan(disk, &log).map_err(|error| Error::io("read", &log, &error))?.intact_bytes;
+        if intact < length {
+            let why = "a start would lose acknowledged rows. Put the file back, or delete holdall-stopped-* beside it to accept \
+                       the loss; see docs/guides/recovery.md";
+            let what = format!("{} ({intact} intact bytes, {length} at the last stop)", log.display());
+            return Err(Error::corrupt(what, why));
+        }
+    }
+    Ok(())
 }
 
 fn missing(log: String) -> Error {

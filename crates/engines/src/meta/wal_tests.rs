@@ -149,7 +149,9 @@ fn damage_at_the_end_of_a_log_is_refused_after_a_clean_stop_until_the_operator_a
         });
         let error = open(&copy).err().unwrap().to_string();
         assert!(error.contains("at the last stop") && error.contains(STOPPED), "{error}");
-        RealDisk.remove(&copy.join(STOPPED)).unwrap();
+        assert!(open_with(&copy, Durability::Relaxed).is_err());
+        let names = RealDisk.list(&copy).unwrap();
+        RealDisk.remove(&copy.join(names.iter().find(|name| name.starts_with(STOPPED)).unwrap())).unwrap();
         assert_eq!(found(&open(&copy).unwrap()), COMMITS - 1);
     }
     assert!(open(&with_log(&stopped, "emptied", Vec::clear)).is_err());
