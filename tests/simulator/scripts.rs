@@ -413,16 +413,11 @@ fn access_is_narrowed_while_the_disks_are_full() {
         with_acl(path, if path.contains("acl") { "public-read" } else { "private" });
     }
     policy("in-");
+    let tags = "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>";
+    send(root.request("PUT", "/open/in-a?tagging").body(tags));
     world.iam("AddUserToGroup", "GroupName=listers&UserName=ann").unwrap();
     assert!(world.fill_volumes(0));
-    assert_eq!(
-        root.put(
-            "/open?tagging",
-            "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>"
-        )
-        .status,
-        507
-    );
+    assert_eq!(root.put("/open/in-b?tagging", tags).status, 507);
 
     let block = "<PublicAccessBlockConfiguration><RestrictPublicBuckets>true</RestrictPublicBuckets></PublicAccessBlockConfiguration>";
     let changes: [(&str, &dyn Fn() -> _); 4] = [
@@ -435,7 +430,9 @@ fn access_is_narrowed_while_the_disks_are_full() {
         assert!(is_public(path), "{path}");
         change();
         assert!(!is_public(path), "{path}");
+        change();
     }
+    assert_eq!(root.delete("/open/in-a?tagging").status, 204);
     let ann = world.client_of(site, world.model.keys_of("ann").next().unwrap());
     assert_eq!(ann.get("/open").status, 200);
     let iam = |form: String| {

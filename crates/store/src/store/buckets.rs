@@ -135,7 +135,8 @@ impl<'a> BucketCatalog<'a> {
             };
             let before = row.record.clone();
             change(&mut row.record).map_err(UpdateError::Refused)?;
-            if row.record.documents.len() >= before.documents.len() && row.record.has_same_access(&before) {
+            let may_grow = row.record.documents.len() >= before.documents.len() && row.record != before;
+            if may_grow && row.record.has_same_access(&before) {
                 self.store.check_room()?;
             }
             let mut transaction = Transaction::new();

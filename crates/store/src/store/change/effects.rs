@@ -154,11 +154,14 @@ impl VersionTransition<'_> {
         !self.added.is_empty() && !self.loses_object() || self.kept.iter().any(grows)
     }
 
-    /// Returns whether the change adds to the metadata without a body, whose upload checks the free space. Another ACL can
-    /// revoke access, so it may use the reserve.
+    /// Returns whether the change adds to the metadata without a body, whose upload checks the free space. Another ACL and the deletion
+    /// of tags can revoke access, so they may use the reserve, as may their repetition.
     fn needs_room(&self) -> bool {
-        let is_other_metadata = |KeptVersion { old, new, .. }: &KeptVersion| {
-            new.as_ref().is_some_and(|new| new.body.acl == old.record.body.acl)
+        let is_other_metadata = |KeptVersion { old: Object { record: old, .. }, new, .. }: &KeptVersion| {
+            new.as_deref().is_some_and(|new| {
+                let loses_tags = new.body.tags.is_empty() && !old.body.tags.is_empty();
+                new != old && new.body.acl == old.body.acl && !loses_tags
+            })
         };
         self.added.iter().any(|added| added.version.shared_from.is_some())
             || self.kept.iter().any(is_other_metadata)
