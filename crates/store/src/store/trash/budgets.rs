@@ -38,7 +38,7 @@ const ROWS_ALLOWANCE: u64 = 256 * ENTRY_BYTES;
 /// Entries that one round can drop. It bounds the memory of a survey.
 const CANDIDATES_MAX: usize = if cfg!(test) { 10 } else { 2000 };
 
-/// Rounds of surveying and dropping in one request. The next request continues.
+/// Rounds of surveying and dropping after which a request goes on if the trash has room. The next request continues.
 const ROUNDS_MAX: usize = 8;
 
 /// Buckets whose last survey is kept. Only those whose trash has exceeded one budget have one.
@@ -147,15 +147,17 @@ impl Trash<'_> {
             return Ok(has_room);
         }
         let (mut survey, mut size) = (self.survey(bucket.id).await?, size);
+        let mut rounds = 1..ROUNDS_MAX;
         *verdict = None;
-        for _ in 0..ROUNDS_MAX {
-            if !self.shrink(bucket, &mut survey, limit).await? {
-                *verdict = Some(RoomVerdict { limit, size, room: survey.room(limit) });
-                break;
-            }
+        while self.shrink(bucket, &mut survey, limit).await? {
             (size, survey) = (self.size(bucket.id).await?, self.survey(bucket.id).await?);
+            if rounds.next().is_none() && survey.room(limit).is_some() {
+                return Ok(true);
+            }
         }
-        Ok(survey.room(limit).is_some())
+        let room = survey.room(limit);
+        *verdict = Some(RoomVerdict { limit, size, room });
+        Ok(room.is_some())
     }
 
     async fn survey(self, bucket: BucketId) -> Result<BudgetSurvey, Error> {
