@@ -72,8 +72,12 @@ impl RescueJob {
         let tasks = rows.iter().map(|(_, row)| &row.record);
         let lost = tasks
             .filter(|task| self.store.is_distributed() || usize::from(task.missing) >= self.store.replicas());
-        let (postponed, due): (BTreeSet<_>, _) =
+        let (postponed, due): (BTreeSet<_>, BTreeSet<_>) =
             lost.map(|task| task.blob).partition(|blob| self.postponed.contains(blob));
+        // One step can take minutes.
+        if !due.is_empty() {
+            control.begin(control.progress());
+        }
         let report = sources.rescue(due, &CountingThrottle(control)).await;
         control.advance(0, report.rescued);
         self.has_lost |= !postponed.is_empty() || !report.lost.is_empty();

@@ -256,6 +256,11 @@ impl LocalPartFiles {
         members.remove_files(BlobFiles(files)).await
     }
 
+    /// Returns whether a volume lists a file of a blob.
+    pub(crate) async fn lists_files_of(&self, blob: BlobId) -> bool {
+        !self.members().list_blob(blob).await.0.is_empty()
+    }
+
     /// Deletes all files of a blob that the volumes list, also those that its location does not name.
     pub(crate) async fn remove_listed(&self, blob: BlobId) -> Result<(), Error> {
         let members = self.members();

@@ -9,6 +9,8 @@
 //! 4. The new files are written from the temporary ones, so the source is no longer needed. A read or the census finds them, also
 //!    without their location.
 //! 5. The location is committed, and the blob leaves its pack. The repair job removes the blob from its queue.
+//!
+//! Without remaining files, as in a lost pack, there is nothing to protect, and step 4 writes from the source.
 
 use crate::base::BlobId;
 use crate::local::temporary_id;
@@ -73,9 +75,28 @@ impl BlobRewriter<'_> {
         source: &impl BlobSource,
         throttle: &P,
     ) -> Result<(), RecoveryError> {
+        if !self.store.is_shared() && !self.store.local_volumes.lists_files_of(blob).await {
+            return self.commit_location(blob, self.write_source(blob, blob, source, throttle).await?).await;
+        }
         let replaced = self.replace_through(temporary_id(blob), blob, source, throttle).await;
         self.remove_files(temporary_id(blob)).await;
         replaced
+    }
+
+    /// Writes the source of a blob under an id.
+    async fn write_source<P: Throttle>(
+        self,
+        id: BlobId,
+        blob: BlobId,
+        source: &impl BlobSource,
+        throttle: &P,
+    ) -> Result<BlobGuard, RecoveryError> {
+        match self.write_from(id, async |number| source.slice(number).await, throttle).await {
+            Err(RecoveryError::Store(Error::Damaged { .. })) => {
+                refuse(format!("the part {blob} is damaged on this server and in the backup"))
+            }
+            written => written,
+        }
     }
 
     async fn replace_through<P: Throttle>(
@@ -85,17 +106,15 @@ impl BlobRewriter<'_> {
         source: &impl BlobSource,
         throttle: &P,
     ) -> Result<(), RecoveryError> {
-        let _kept_from_sweep =
-            match self.write_from(temporary, async |number| source.slice(number).await, throttle).await {
-                Err(RecoveryError::Store(Error::Damaged { .. })) => {
-                    return refuse(format!("the part {blob} is damaged on this server and in the backup"));
-                }
-                written => written?,
-            };
+        let _kept_from_sweep = self.write_source(temporary, blob, source, throttle).await?;
         let mut copy = SliceReader::open(self.store, temporary).await?;
         self.remove_files(blob).await;
         failpoint!("store::rewrite::after_remove");
         let guard = self.write_from(blob, async |number| Ok(copy.read(number).await?), throttle).await?;
+        self.commit_location(blob, guard).await
+    }
+
+    async fn commit_location(self, blob: BlobId, guard: BlobGuard) -> Result<(), RecoveryError> {
         failpoint!("store::rewrite::before_location");
         if !self.store.is_shared() {
             let mut transaction = Transaction::new();
