@@ -13,8 +13,8 @@ use super::Object;
 use super::sharing::GrantHeir;
 use super::sharing::SharedPaths;
 use super::sharing::is_folder;
-use super::trash::key_history::SAVE_TIME;
 use super::trash::key_history::is_save;
+use super::trash::saves::is_beside;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::meta::Expect;
@@ -37,16 +37,6 @@ const AGE_MIN: Duration = Duration::from_secs(60);
 
 fn suspended_key(entry: &TrashKey) -> String {
     suspended::key(&entry.key, entry.id)
-}
-
-/// Returns whether a program can use the key `other` while it saves a file. It is beside the file, or in the folder that macOS
-/// makes there.
-fn is_temporary_of(key: &str, other: &str, age: Duration) -> bool {
-    let folder = &key[..key.rfind('/').map_or(0, |slash| slash + 1)];
-    other.strip_prefix(folder).is_some_and(|rest| match rest.split_once('/') {
-        Some((subfolder, name)) => subfolder.contains(".sb-") && !is_folder(name),
-        None => is_save(rest, &key[folder.len()..], age),
-    })
 }
 
 impl SharedPaths<'_> {
@@ -154,7 +144,7 @@ impl SharedPaths<'_> {
         (from, written): (&str, Timestamp),
     ) -> Result<(), Error> {
         let age = self.store.now().distance(written);
-        if age > SAVE_TIME || !is_temporary_of(key, from, age) {
+        if !is_beside(key, from) || !is_save(from, key, age) {
             return Ok(());
         }
         let is_of_save = |entry: &TrashKey| entry.key == key && written <= entry.id.at;

@@ -30,7 +30,8 @@ impl Person<'_> {
     }
 
     pub(super) async fn rename_over(&self, key: &str, name: &str) {
-        let to = json!({ "bucket": self.home, "folder": "" });
+        let (folder, name) = name.split_at(name.rfind('/').map_or(0, |slash| slash + 1));
+        let to = json!({ "bucket": self.home, "folder": folder });
         self.call("POST", "move", json!({ "keys": [key], "to": to, "name": name, "replace": [name] })).await;
     }
 

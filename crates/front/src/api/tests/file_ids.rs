@@ -108,6 +108,25 @@ async fn a_file_that_gets_an_old_name_has_an_id_of_its_own() {
 }
 
 #[actix_rt::test]
+async fn no_two_files_get_one_id_from_their_renames() {
+    for (steps, has_versioning) in [
+        ("doc>d.tmp d.tmp>other +doc", false),
+        ("doc>doc~ +doc doc~>other", false),
+        ("doc>other +n.tmp n.tmp>doc", false),
+        ("doc>other +n.tmp n.tmp>doc", true),
+        ("doc>o.tmp +n.tmp n.tmp>doc o.tmp>other", true),
+    ] {
+        let server = Server::new();
+        let (ada, _) = with_document(&server, false).await;
+        if has_versioning {
+            enable_versioning(&ada).await;
+        }
+        play(&ada, steps, 6).await;
+        assert_ne!(id_of(&server, "doc").await, id_of(&server, "other").await, "{steps}");
+    }
+}
+
+#[actix_rt::test]
 async fn an_id_moves_to_another_place_and_returns_from_the_trash_but_is_never_copied() {
     for is_old in [false, true] {
         let server = Server::new();

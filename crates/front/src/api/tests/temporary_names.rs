@@ -177,3 +177,37 @@ async fn a_backup_file_that_stays_neither_takes_versions_along_nor_a_restore_its
     ada.restore_to(time).await.unwrap();
     assert!((100..=size).contains(&ada.size_of("d").await));
 }
+
+#[actix_rt::test]
+async fn another_folder_or_another_author_completes_no_save() {
+    for steps in [
+        "x/d>x/d~ -x/d~ -x/ 0x/ +x/d",
+        "x/d>x/d~ -x/d~ -x/ +x/d",
+        "x/d>x/d~ -x/d~ +y/n.tmp y/n.tmp>x/d",
+        "x/d>y/20270108 -y/20270108 +x/d",
+        "x/d>www.sb-bau.de/d -www.sb-bau.de/d +x/d",
+        "x/d>x/d~ -x/d~ *x/d",
+    ] {
+        let server = Server::new();
+        let (ada, bob) = (server.registered("ada", 10_000).await, server.registered("bob", 1).await);
+        play(&ada, "0x/ 0y/ 0www.sb-bau.de/ +x/d", 1).await;
+        ada.call("PUT", "shares", json!({ "key": "x/d", "name": "bob", "access": "read" })).await;
+        play(&ada, steps, 2).await;
+        let status = bob.s3("GET", (&ada.home, "x/d"), "").await.0;
+        assert_eq!((status, ada.earlier("x/d").await), (403, Vec::new()), "{steps}");
+    }
+}
+
+#[actix_rt::test]
+async fn a_backup_file_goes_to_the_bin_if_its_content_is_no_version_any_more() {
+    let server = Server::new();
+    let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1).await);
+    play(&ada, "+d", 1).await;
+    ada.call("PUT", "shares", json!({ "key": "d", "name": "bob", "access": "read" })).await;
+    play(&ada, "d>d.tmp +d", 2).await;
+    let store = &server.fixture.store;
+    let home = store.buckets().get_by_name(&ada.home).await.unwrap().unwrap().record.id;
+    store.trash().empty((home, KeySelection::Exact("d")), store.now(), None).await.unwrap();
+    ada.remove("d.tmp").await;
+    assert_eq!((ada.bin().await["d.tmp"], bob.s3("GET", (&ada.home, "d"), "").await.0), (1, 200));
+}

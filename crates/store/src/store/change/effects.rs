@@ -42,6 +42,7 @@ use crate::store::trash::Trash;
 use crate::store::trash::entries::remove_notes;
 use crate::store::trash::key_history::is_save;
 use crate::store::trash::key_history::is_temporary;
+use crate::store::trash::saves::SavedFile;
 use crate::store::trash::saves::may_be_backup;
 
 /// The versions of one key that a commit removes, keeps in another form, and adds.
@@ -184,7 +185,7 @@ impl<'a> KeyChange<'a> {
         for old in removed {
             let version = old.record.head.version;
             let removal = VersionTransition::removal_of(&added, &old.record, self.cause);
-            let kind = self.entry_for(removal).filter(|_| saved.is_none());
+            let kind = self.entry_for(removal).filter(|_| saved.as_ref().is_none_or(|it| !it.has_content));
             deletion =
                 self.remove_version(&old, removal, kind).await?.filter(|id| id.kind == TrashKind::Deleted);
             self.rows().expect(Expect::Revision(old.row, old.revision));
@@ -199,7 +200,7 @@ impl<'a> KeyChange<'a> {
         }
         if loses_grants {
             let (store, key) = (self.store, self.key);
-            let heir = heir.map(GrantHeir::Renamed).or(saved.as_deref().map(GrantHeir::Saved));
+            let heir = heir.map(GrantHeir::Renamed).or(saved.as_ref().map(|it| GrantHeir::Saved(&it.key)));
             // A file that a restore removes must not return with its grants, which can be those of an intruder.
             let deletion = deletion.filter(|_| matches!(self.cause, Cause::Request(_)));
             store.sharing().follow(self.rows(), key, heir, deletion).await?;
@@ -259,9 +260,8 @@ impl<'a> KeyChange<'a> {
         }
     }
 
-    /// Adds the effects on the key as a whole. If the change deletes the backup file of a save, it returns the key of the saved
-    /// file, among whose versions the trash keeps the content.
-    async fn change_key(&mut self, transition: &VersionTransition<'_>) -> Result<Option<String>, Error> {
+    /// Adds the effects on the key as a whole. If the change deletes the backup file of a save, it returns the saved file.
+    async fn change_key(&mut self, transition: &VersionTransition<'_>) -> Result<Option<SavedFile>, Error> {
         let (store, key) = (self.store, self.key);
         folder_marks::touch(self.rows(), key);
         // The futures of the rules for homes would enlarge that of every request.
@@ -294,11 +294,10 @@ impl<'a> KeyChange<'a> {
     async fn complete_save(&mut self, transition: &VersionTransition<'_>) -> Result<(), Error> {
         let (sharing, key, from) = (self.store.sharing(), self.key, transition.renamed_from());
         let (path, store) = ((key.bucket, key.key.as_str()), self.store);
-        if let Some(departure) = self.attempt.departure.take() {
+        if let Some(save) = self.attempt.save.take() {
             let written = transition.added.first().map(|new| new.version.object.head.modified);
             let at = written.filter(|_| from.is_none()).unwrap_or_else(|| store.now());
-            if let Some(backup) = store.trash().record_save(self.rows(), key.bucket(), &departure, at).await?
-            {
+            if let Some(backup) = store.trash().record_save(self.rows(), key.bucket(), *save, at).await? {
                 return sharing
                     .resume_from_backup(self.rows(), path.1, from.map(|(from, _)| from), &backup)
                     .await;

@@ -2,8 +2,9 @@
 //!
 //! | the version | has the id |
 //! |---|---|
-//! | replaces a file, unless it is the backup file of a save | of that file |
-//! | completes a save that has deleted the old file, or has renamed it to a temporary name | of the old file |
+//! | is the backup file of a save, or a new temporary file | of its key |
+//! | replaces a file | of that file |
+//! | completes a save that has deleted the old file, or has renamed it to a backup file | of the old file |
 //! | is renamed, moved or restored | that it had before |
 //! | is a new file | of no other file |
 
@@ -22,6 +23,7 @@ use crate::store::sharing::is_folder;
 use crate::store::trash::key_history::SAVE_TIME;
 use crate::store::trash::key_history::is_save;
 use crate::store::trash::key_history::is_temporary;
+use crate::store::trash::saves::is_beside;
 use crate::store::trash::saves::may_be_backup;
 
 impl KeyChange<'_> {
@@ -39,65 +41,74 @@ impl KeyChange<'_> {
         latest: Option<&records::Object>,
         provenance: Provenance<'_>,
     ) -> Result<(), Error> {
-        let (bucket, key) = (self.key.bucket, self.key.key.as_str());
+        let key = self.key.key.as_str();
         let from = if let Provenance::Renamed(from) = provenance { Some(from) } else { None };
-        let is_backup = from.is_some_and(|from| !is_temporary(from)) && may_be_backup(key);
+        // With versioning, a rename names no source.
+        let is_backup = self.cause.is_rename()
+            && may_be_backup(key)
+            && from.is_none_or(|from| !is_temporary(from) && is_beside(from, key));
         self.attempt.backup_key = is_backup.then(|| key.to_owned());
+        self.attempt.moves_id = self.cause.is_rename() && !is_backup;
         // An earlier attempt may have given a client's new version an id.
         let own = FileId::stored_in(new).filter(|_| !self.writes_new_content());
         let id = match latest {
-            _ if is_backup => own,
+            _ if is_backup => None,
             Some(replaced) if !replaced.head.is_delete_marker => FileId::stored_in(replaced),
             _ if is_temporary(key) || matches!(self.cause, Cause::Restore(_)) => own,
-            _ if self.author() == Some(Author::Visitor) => Some(FileId::random(&*self.store.entropy)),
             marker => {
                 let saved = match marker {
-                    Some(marker) => self.hidden_by_save(marker, own).await?,
+                    _ if self.author() == Some(Author::Visitor) => None,
+                    Some(marker) => self.hidden_by_save(marker).filter(|_| own.is_none()),
                     None => self.removed_by_save(from, new.head.modified).await?,
                 };
-                let id = saved.map(|old| FileId::of(bucket, key, &old.record)).or(own);
-                Some(id.unwrap_or_else(|| FileId::random(&*self.store.entropy)))
+                Some(saved.or(own).unwrap_or_else(|| FileId::random(&*self.store.entropy)))
             }
         };
         FileId::store(id, &mut new.body.user_metadata);
         Ok(())
     }
 
-    /// Returns the version that has left the key in an earlier step of the save that this change completes. The new content was
-    /// written at `written`, under the key `from` if it arrives by a rename.
+    /// Gives a delete marker the id of the file that it hides, unless a rename takes that along.
+    pub(super) fn leave_id(&self, marker: &mut records::Object, hidden: Option<&Object>) {
+        let (bucket, key) = (self.key.bucket, self.key.key.as_str());
+        let hidden = hidden.filter(|it| !it.record.head.is_delete_marker && !self.attempt.moves_id);
+        if let Some(hidden) = hidden.filter(|_| has_marks(self.key.bucket()) && !is_folder(key)) {
+            FileId::store(Some(FileId::of(bucket, key, &hidden.record)), &mut marker.body.user_metadata);
+        }
+    }
+
+    /// Returns the id of the file that has left the key in an earlier step of the save that this change completes. The new content
+    /// was written at `written`, under the key `from` if it arrives by a rename.
     async fn removed_by_save(
         &mut self,
         from: Option<&str>,
         written: Timestamp,
-    ) -> Result<Option<Object>, Error> {
-        let (key, now) = (self.key.key.as_str(), self.store.now());
-        let is_renamed = from.is_some_and(|from| is_save(from, key, now.distance(written)));
-        if !is_renamed && !self.writes_new_content() {
+    ) -> Result<Option<FileId>, Error> {
+        let (trash, key, now) = (self.store.trash(), self.key.key.as_str(), self.store.now());
+        if !from.map_or(self.writes_new_content(), |from| is_beside(key, from)) {
             return Ok(None);
         }
-        let last = self.store.trash().last_entries(self.key.bucket, key).await?.pop();
+        let last = trash.last_entries(self.key.bucket, key).await?.pop();
         let Some(last) = last.filter(|last| now.distance(last.name.id.at) <= SAVE_TIME) else {
             return Ok(None);
         };
-        // A program that gives its save up renames the backup file back.
-        if last.went_to_backup().is_some_and(|backup| Some(backup) != from) {
-            return Ok(Some(self.attempt.departure.insert(Box::new(last)).version.clone()));
-        }
-        Ok((is_renamed && last.name.id.kind == TrashKind::Deleted).then_some(last.version))
+        let is_same_file = match from {
+            // A program that gives its save up renames the backup file back.
+            Some(from) if last.went_to_backup() == Some(from) => written == last.version.record.head.modified,
+            Some(from) if !is_save(from, key, now.distance(written)) => false,
+            Some(_) if last.name.id.kind == TrashKind::Deleted => true,
+            _ => {
+                self.attempt.save = trash.pending_save(&last, self.author().as_ref()).await?.map(Box::new);
+                self.attempt.save.is_some()
+            }
+        };
+        Ok(is_same_file.then(|| FileId::of(self.key.bucket, key, &last.version.record)))
     }
 
-    /// The same with versioning, for the version below a delete marker. A rename then names no source, but only a new temporary
-    /// file has no id.
-    async fn hidden_by_save(
-        &self,
-        marker: &records::Object,
-        own: Option<FileId>,
-    ) -> Result<Option<Object>, Error> {
+    /// The same with versioning. Only the lack of an id then shows that a renamed file was a temporary one.
+    fn hidden_by_save(&self, marker: &records::Object) -> Option<FileId> {
         let is_recent = self.store.now().distance(marker.head.modified) <= SAVE_TIME;
-        match is_recent && own.is_none() && self.cause.is_rename() {
-            true => self.newest_noncurrent().await,
-            false => Ok(None),
-        }
+        FileId::stored_in(marker).filter(|_| is_recent && self.cause.is_rename())
     }
 
     /// Returns whether a client writes the version, and neither a rename nor a task brings it.

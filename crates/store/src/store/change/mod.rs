@@ -29,7 +29,7 @@ use super::commit::CommitOutcome;
 use super::commit::StagedBlobs;
 use super::folder_marks;
 use super::objects::versioned_key::VersionedKey;
-use super::trash::entries::TrashEntry;
+use super::trash::saves::PendingSave;
 use crate::base::Timestamp;
 use crate::meta::Expect;
 use crate::meta::Transaction;
@@ -85,8 +85,10 @@ struct ChangeAttempt {
     leaves_temporary_name: bool,
     /// The new key, if it renames a file to the name of a program's backup file. The entry at the old key names it.
     backup_key: Option<String>,
-    /// That entry, if it writes the new content of such a save.
-    departure: Option<Box<TrashEntry>>,
+    /// The save whose new content it writes.
+    save: Option<Box<PendingSave>>,
+    /// `true` if it renames a file, which takes its id along.
+    moves_id: bool,
     /// `true` if a rule of the bucket or a restore to a time makes the change. Its entries in the trash say so.
     is_by_server: bool,
     /// Versions for the audit log.

@@ -99,6 +99,7 @@ impl KeyChange<'_> {
                     marker.object.body.replication = Some(Box::new(local));
                 }
                 AuthorRole::Writer.write(&mut marker.object, self.author().as_ref());
+                self.leave_id(&mut marker.object, latest.as_ref());
                 self.stamp(&mut marker.object.head, latest.as_ref());
                 self.add_latest(latest, &mut marker, Provenance::Dated, heir).await?;
                 Ok(Some(marker.object.head.version))
@@ -222,7 +223,7 @@ impl KeyChange<'_> {
         VersionId::new(self.store.metadata.newest_commit().max(minimum).max(now), count)
     }
 
-    pub(super) async fn newest_noncurrent(&self) -> Result<Option<Object>, Error> {
+    async fn newest_noncurrent(&self) -> Result<Option<Object>, Error> {
         let prefix = keys::versions_of(self.key.bucket, self.key.key.as_str());
         // The first two rows after that of the latest delete marker are the null version and the newest of the others.
         let rows =

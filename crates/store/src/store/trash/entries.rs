@@ -23,6 +23,7 @@ use crate::store::Object;
 use crate::store::authors::Author;
 use crate::store::authors::AuthorRole;
 use crate::store::charges::version_bytes;
+use crate::store::file_ids::FileId;
 use crate::store::folder_marks::has_marks;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::trash::Trash;
@@ -150,19 +151,20 @@ impl Trash<'_> {
         Ok(())
     }
 
-    /// Turns the arrival by a rename into that of a copy of the file `saved`, whose history it does not share.
+    /// Turns the arrival by a rename into that of a copy of the file which has left with `departure`, and whose history it does not share.
     pub(super) async fn note_backup(
         self,
         transaction: &mut Transaction,
         bucket: &records::Bucket,
-        arrival: &TrashEntry,
-        saved: &str,
+        mut arrival: TrashEntry,
+        TrashEntry { name, version }: &TrashEntry,
     ) -> Result<(), Error> {
-        let mut copy = arrival.clone();
-        copy.version.record.body.user_metadata = vec![(BACKUP.to_owned(), saved.to_owned())];
+        let metadata = &mut arrival.version.record.body.user_metadata;
+        *metadata = vec![(BACKUP.to_owned(), name.key.clone())];
+        FileId::store(Some(FileId::of(bucket.id, &name.key, &version.record)), metadata);
         // A standby takes an id that it knows for the entry that it has.
         let id = TrashId { number: arrival.name.id.number.wrapping_add(1), ..arrival.name.id };
-        self.move_entry(transaction, bucket, &copy, id).await
+        self.move_entry(transaction, bucket, &arrival, id).await
     }
 
     /// Deletes an entry in a transaction, and gives its content to the entry `heir`, which the caller writes.
