@@ -184,9 +184,11 @@ async fn another_folder_or_another_author_completes_no_save() {
         "x/d>x/d~ -x/d~ -x/ 0x/ +x/d",
         "x/d>x/d~ -x/d~ -x/ +x/d",
         "x/d>x/d~ -x/d~ +y/n.tmp y/n.tmp>x/d",
-        "x/d>y/20270108 -y/20270108 +x/d",
+        "x/d>y/d~ -y/d~ +x/d",
         "x/d>www.sb-bau.de/d -www.sb-bau.de/d +x/d",
         "x/d>x/d~ -x/d~ *x/d",
+        "*x/d.part -x/d x/d.part>x/d",
+        "x/d>x/20270108 +x/d -x/20270108",
     ] {
         let server = Server::new();
         let (ada, bob) = (server.registered("ada", 10_000).await, server.registered("bob", 1).await);
@@ -210,4 +212,17 @@ async fn a_backup_file_goes_to_the_bin_if_its_content_is_no_version_any_more() {
     store.trash().empty((home, KeySelection::Exact("d")), store.now(), None).await.unwrap();
     ada.remove("d.tmp").await;
     assert_eq!((ada.bin().await["d.tmp"], bob.s3("GET", (&ada.home, "d"), "").await.0), (1, 200));
+}
+
+#[actix_rt::test]
+async fn a_share_returns_after_the_write_of_another_person_only_when_the_save_ends() {
+    for (steps, status) in [("d>d~ *d", 403), ("+n.tmp d>o.tmp *d n.tmp>d -o.tmp", 200)] {
+        let server = Server::new();
+        let (ada, bob) = (server.registered("ada", 10_000).await, server.registered("bob", 1).await);
+        play(&ada, "+d", 1).await;
+        ada.call("PUT", "shares", json!({ "key": "d", "name": "bob", "access": "read" })).await;
+        play(&ada, steps, 2).await;
+        assert_eq!(bob.s3("GET", (&ada.home, "d"), "").await.0, status, "{steps}");
+        assert_eq!((ada.earlier("d").await[0], ada.bin().await.len()), (1, 0), "{steps}");
+    }
 }

@@ -303,7 +303,7 @@ impl<'a> KeyChange<'a> {
                     .await;
             }
         }
-        if sharing.return_from_backup(self.rows(), path, from).await? {
+        if self.attempt.follows_other_author || sharing.return_from_backup(self.rows(), path, from).await? {
             return Ok(());
         }
         let Some(from) = from else { return Ok(()) };
@@ -484,7 +484,9 @@ impl<'a> KeyChange<'a> {
             Provenance::Dated => Ok(()),
             Provenance::Earlier => trash.note_arrival(self.rows(), key, head.version, actor.as_ref()),
             Provenance::Renamed(from) => {
-                trash.note_rename(self.rows(), key, (from, head.modified), actor.as_ref())
+                let is_save = is_save(from, key.key.as_str(), self.store.now().distance(head.modified))
+                    && !self.attempt.follows_other_author;
+                trash.note_rename(self.rows(), key, (from, is_save), actor.as_ref())
             }
         }
     }

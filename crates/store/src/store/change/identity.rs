@@ -17,6 +17,7 @@ use crate::meta::records;
 use crate::store::Error;
 use crate::store::Object;
 use crate::store::authors::Author;
+use crate::store::authors::AuthorRole;
 use crate::store::file_ids::FileId;
 use crate::store::folder_marks::has_marks;
 use crate::store::sharing::is_folder;
@@ -49,6 +50,7 @@ impl KeyChange<'_> {
             && from.is_none_or(|from| !is_temporary(from) && is_beside(from, key));
         self.attempt.backup_key = is_backup.then(|| key.to_owned());
         self.attempt.moves_id = self.cause.is_rename() && !is_backup;
+        self.attempt.follows_other_author = from.is_some() && AuthorRole::Writer.read(new) != self.author();
         // An earlier attempt may have given a client's new version an id.
         let own = FileId::stored_in(new).filter(|_| !self.writes_new_content());
         let id = match latest {
@@ -95,10 +97,18 @@ impl KeyChange<'_> {
         let is_same_file = match from {
             // A program that gives its save up renames the backup file back.
             Some(from) if last.went_to_backup() == Some(from) => written == last.version.record.head.modified,
-            Some(from) if !is_save(from, key, now.distance(written)) => false,
-            Some(_) if last.name.id.kind == TrashKind::Deleted => true,
+            Some(from) if !is_save(from, key, now.distance(written)) || self.attempt.follows_other_author => {
+                false
+            }
+            Some(_) if last.name.id.kind == TrashKind::Deleted => {
+                self.attempt.follows_other_author =
+                    AuthorRole::Actor.read(&last.version.record) != self.author();
+                !self.attempt.follows_other_author
+            }
             _ => {
-                self.attempt.save = trash.pending_save(&last, self.author().as_ref()).await?.map(Box::new);
+                let save = trash.pending_save(&last, self.author().as_ref()).await?;
+                self.attempt.follows_other_author = save.as_ref().is_some_and(|save| !save.is_own);
+                self.attempt.save = save.map(Box::new);
                 self.attempt.save.is_some()
             }
         };

@@ -87,6 +87,8 @@ struct ChangeAttempt {
     backup_key: Option<String>,
     /// The save whose new content it writes.
     save: Option<Box<PendingSave>>,
+    /// `true` if another person has made an earlier step of what looks like a save. No link or share returns then.
+    follows_other_author: bool,
     /// `true` if it renames a file, which takes its id along.
     moves_id: bool,
     /// `true` if a rule of the bucket or a restore to a time makes the change. Its entries in the trash say so.

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use crate::base::BucketId;
-use crate::base::Timestamp;
 use crate::base::VersionId;
 use crate::meta::Expect;
 use crate::meta::RowKey;
@@ -27,7 +26,6 @@ use crate::store::file_ids::FileId;
 use crate::store::folder_marks::has_marks;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::trash::Trash;
-use crate::store::trash::key_history::is_save;
 use crate::store::trash::key_history::is_temporary;
 
 /// Name of the user metadata in which the entry of an arrival has the earlier key.
@@ -131,18 +129,17 @@ impl Trash<'_> {
         Ok(())
     }
 
-    /// Records that a transaction renames an object in a bucket without versioning.
+    /// Records that a transaction renames an object in a bucket without versioning, and whether that completes a save.
     pub(in crate::store) fn note_rename(
         self,
         transaction: &mut Transaction,
         to: &VersionedKey<'_>,
-        (from, written): (&str, Timestamp),
+        (from, is_save): (&str, bool),
         actor: Option<&Author>,
     ) -> Result<(), Error> {
         if let Some(keep) = self.keep_of(to.bucket())? {
             let mut entry = self.without_content(VersionId::NULL);
             entry.body.user_metadata.push((RENAMED_FROM.to_owned(), from.to_owned()));
-            let is_save = is_save(from, to.key.as_str(), self.store.now().distance(written));
             if is_save != is_temporary(from) {
                 entry.body.user_metadata.push((IS_SAVE.to_owned(), is_save.to_string()));
             }

@@ -51,10 +51,19 @@ pub(in crate::store) fn is_temporary(key: &str) -> bool {
     let is_of_excel = name.len() == 8 && name.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'A'..=b'F'));
     name.starts_with('~')
         || name.ends_with('~')
-        || is_of_excel
+        || is_of_excel && !is_date(name)
         || ["tmp", "bak", "part", "partial"].iter().any(has_extension)
         // On macOS, the temporary name is that of a folder.
         || [".goutputstream-", ".sb-", "___jb_"].iter().any(|part| key.contains(part))
+}
+
+/// Returns whether a name is a date like `20270108`.
+fn is_date(name: &str) -> bool {
+    name.parse::<u32>().is_ok_and(|date| {
+        (1900..2100).contains(&(date / 10_000))
+            && (1..=12).contains(&(date / 100 % 100))
+            && (1..=31).contains(&(date % 100))
+    })
 }
 
 /// Returns whether a rename from `other` to `key` completes a save. `age` is the time since its content was written.

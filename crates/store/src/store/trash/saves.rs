@@ -53,6 +53,8 @@ pub(in crate::store) struct PendingSave {
     /// Its entry at the key of the backup file.
     arrival: TrashEntry,
     backup: BackupFile,
+    /// `true` if the person who has renamed the old file writes the new one.
+    pub(in crate::store) is_own: bool,
 }
 
 enum BackupFile {
@@ -68,8 +70,8 @@ pub(in crate::store) struct SavedFile {
 }
 
 impl Trash<'_> {
-    /// Returns the save that new content of `author` completes, if the last entry of its key is `departure`. The same person must
-    /// have renamed the old file, which has neither changed nor moved since, and the folder must still be the same.
+    /// Returns the save that new content of `author` completes, if the last entry of its key is `departure`. The old file must have
+    /// neither changed nor moved since. If it was deleted, only the same person can complete the save, and only in the same folder.
     pub(in crate::store) async fn pending_save(
         self,
         departure: &TrashEntry,
@@ -79,20 +81,17 @@ impl Trash<'_> {
         let Some(backup) = departure.went_to_backup() else { return Ok(None) };
         let mut entries = self.last_entries(*bucket, backup).await?;
         let deletion = entries.pop_if(|last| last.name.id.kind == TrashKind::Deleted);
-        let is_arrival = |it: &TrashEntry| {
-            it.renamed_from() == Some(key)
-                && it.name.id < *id
-                && AuthorRole::Actor.read(&it.version.record).as_ref() == author
-        };
+        let is_arrival = |it: &TrashEntry| it.renamed_from() == Some(key) && it.name.id < *id;
         let Some(arrival) = entries.pop().filter(is_arrival) else { return Ok(None) };
+        let is_own = AuthorRole::Actor.read(&arrival.version.record).as_ref() == author;
         let backup = match deletion {
-            Some(_) if self.has_other_folder(&departure.name).await? => None,
+            Some(_) if !is_own || self.has_other_folder(&departure.name).await? => None,
             Some(deletion) => Some(BackupFile::Deleted(deletion)),
             None => {
                 self.store.objects().read_row(keys::current(*bucket, backup)).await?.map(BackupFile::Kept)
             }
         };
-        Ok(backup.map(|backup| PendingSave { departure: departure.clone(), arrival, backup }))
+        Ok(backup.map(|backup| PendingSave { departure: departure.clone(), arrival, backup, is_own }))
     }
 
     /// Returns whether the folder of an entry has been deleted, renamed or created since.
@@ -113,7 +112,7 @@ impl Trash<'_> {
         self,
         transaction: &mut Transaction,
         bucket: &records::Bucket,
-        PendingSave { departure, arrival, backup }: PendingSave,
+        PendingSave { departure, arrival, backup, .. }: PendingSave,
         at: Timestamp,
     ) -> Result<Option<TrashKey>, Error> {
         // The old content stays until the new one is there, so a restore finds the file at any time.
