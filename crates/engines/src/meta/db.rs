@@ -371,10 +371,12 @@ impl Database {
     }
 
     /// Records that the log is complete, so that the next start takes no damage at its end for a torn write. No write may have failed.
-    pub(super) fn note_stop(&self) -> Result<(), Error> {
-        match self.is_read_only || is_temporary(&self.path) {
-            true => Ok(()),
-            false => wal::note_stop(&RealDisk, &self.path, || self.sync()),
+    pub(super) fn note_stop(&self) {
+        if !self.is_read_only
+            && !is_temporary(&self.path)
+            && let Err(error) = wal::note_stop(&RealDisk, &self.path, || self.sync())
+        {
+            tracing::warn!(%error, "the stop was not recorded, so the next start treats it as a crash");
         }
     }
 

@@ -220,17 +220,11 @@ impl ReplicaWorker {
                 self.maintain();
             }
         }
-        if let Err(error) = self.note_stop() {
-            tracing::warn!(%error, "the stop was not recorded, so the next start treats it as a crash");
-        }
-        // A cancelled read can still hold the database. If its thread closed it while the process ends, RocksDB would abort.
-        self.close();
-    }
-
-    fn note_stop(&mut self) -> Result<(), Error> {
         // After a failure, the log can end with a write that is not durable.
         let is_sound = !self.needs_remedy && self.reopen_at.is_none() && self.check_there().is_ok();
-        self.replica.database().filter(|_| is_sound).map_or(Ok(()), |database| database.note_stop())
+        self.replica.database().iter().filter(|_| is_sound).for_each(|database| database.note_stop());
+        // A cancelled read can still hold the database. If its thread closed it while the process ends, RocksDB would abort.
+        self.close();
     }
 
     fn execute(&mut self, command: ReplicaCommand) {

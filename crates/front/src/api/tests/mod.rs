@@ -35,6 +35,7 @@ mod minio_rights;
 mod multipart;
 mod notifications;
 mod objects;
+mod oldest_versions;
 mod people;
 mod profiles;
 mod quotas;
