@@ -62,8 +62,9 @@ fn drain(deployment: &Deployment, job: &str, kind: &str) {
     let begun = Instant::now();
     let is_empty =
         |target: &Value| target["waiting"] == 0 && target.get("refused").is_none_or(|count| count == 0);
+    // A restore holds the job, and a request for a pass releases no hold.
+    admin::post(deployment, &format!("jobs/{job}/resume"));
     loop {
-        // This also resumes the job.
         admin::start_job(deployment, job);
         let targets = targets(deployment, kind);
         if targets.iter().all(is_empty) {
