@@ -44,8 +44,8 @@ const CENSUS_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 /// fails repeatedly.
 const RETURN_CENSUS_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Damage that reads find causes a census at most every this many times the length of the last one.
-const CENSUS_COST_MAX: u32 = 20;
+/// A census that damage has caused is followed by the next such census only after this many times its working time.
+const DAMAGE_REST_FACTOR: u32 = 20;
 
 /// Time until the job tries again to move copies that it could not move.
 const RETRY_AFTER: Duration = Duration::from_secs(600);
@@ -59,8 +59,8 @@ pub struct RebalanceJob {
     last_placement: Option<Placement>,
     /// Start time of the last census.
     census_started: Instant,
-    /// Length of the last complete census.
-    census_time: Duration,
+    /// Working time of the running or the last census, without pauses, if damage has caused it.
+    damage_work: Option<Duration>,
     /// True if the last pass could not move all copies.
     has_unmoved: bool,
     /// Number of passes in a row that have moved nothing, and have left files behind.
@@ -102,7 +102,7 @@ impl RebalanceJob {
             phase: Phase::Resting,
             last_placement: None,
             census_started: timer::now(),
-            census_time: Duration::ZERO,
+            damage_work: None,
             has_unmoved: false,
             fruitless_passes: 0,
         }
@@ -113,13 +113,15 @@ impl RebalanceJob {
             self.phase = Phase::Resting;
             self.last_placement = None;
         }
-        if matches!(self.phase, Phase::Resting) && self.takes_request() {
+        let is_resting = matches!(self.phase, Phase::Resting);
+        let is_for_damage = is_resting && self.takes_damage();
+        if is_for_damage || is_resting && self.store.maintenance().take_census_request() {
             self.last_placement = None;
         }
-        if self.is_outdated() || (matches!(self.phase, Phase::Resting) && self.is_due(control)) {
+        if self.is_outdated() || (is_resting && self.is_due(control)) {
             let total_items = u64::from(SHARDS);
             control.begin(Progress { total_items, ..Progress::default() });
-            self.census_started = timer::now();
+            (self.census_started, self.damage_work) = (timer::now(), is_for_damage.then_some(Duration::ZERO));
             self.phase =
                 Phase::Counting { census: Box::new(self.store.maintenance().begin_census()), shard: 0 };
         }
@@ -148,12 +150,10 @@ impl RebalanceJob {
         }
     }
 
-    /// Returns whether another job has requested a census, or reads have found damage and the last one is old enough.
-    fn takes_request(&self) -> bool {
-        let maintenance = self.store.maintenance();
-        let is_rested = timer::since(self.census_started)
-            >= RETURN_CENSUS_INTERVAL.max(self.census_time * CENSUS_COST_MAX);
-        maintenance.take_census_request() || is_rested && maintenance.take_new_damage()
+    /// Returns whether reads have found damage, and the last census is old enough for another one.
+    fn takes_damage(&self) -> bool {
+        let rest = RETURN_CENSUS_INTERVAL.max(self.damage_work.unwrap_or_default() * DAMAGE_REST_FACTOR);
+        timer::since(self.census_started) >= rest && self.store.maintenance().take_new_damage()
     }
 
     fn is_due(&self, control: &JobControl) -> bool {
@@ -169,7 +169,9 @@ impl RebalanceJob {
     ) -> Result<Step, Error> {
         if shard < SHARDS {
             // If this fails, the phase is `Resting` and the census starts again.
+            let begun = timer::now();
             self.store.maintenance().census_shard(&mut census, shard as u8).await?;
+            self.damage_work = self.damage_work.map(|work| work + timer::since(begun));
             self.store.maintenance().report_first_counts(&census);
             control.advance(0, 1);
             // There is no rate limit here: missing copies must be found soon, and the step only lists one
@@ -179,7 +181,7 @@ impl RebalanceJob {
         }
         let census = self.store.maintenance().publish_census(*census);
         self.last_placement = Some(census.placement().clone());
-        (self.has_unmoved, self.census_time) = (false, timer::since(self.census_started));
+        self.has_unmoved = false;
         if census.enqueued() > 0 {
             tracing::info!(
                 blobs = census.enqueued(),

@@ -25,6 +25,7 @@ use crate::store::fixture::LARGE;
 use crate::store::fixture::body;
 use crate::sys::clock::SystemClock;
 use crate::sys::timer;
+use crate::sys::timer::TestClock;
 
 const NOW: SweepSettings = SweepSettings { pause: Duration::from_millis(5), age: Duration::ZERO };
 
@@ -227,6 +228,29 @@ async fn a_requested_scrub_finds_deleted_copies() {
     steps_until_idle(&mut scrub, &of_scrub).await;
     steps_until_idle(&mut rebalance, &of_rebalance).await;
     assert_eq!(fixture.repairs().len(), 1);
+}
+
+#[tokio::test]
+async fn a_read_that_misses_a_file_causes_a_census_however_long_the_last_one_was_paused() {
+    let Some(clock) = TestClock::take() else { return };
+    let (fixture, _stopped) = (Fixture::new(1, 1), clock.stop());
+    let bucket = fixture.bucket("bucket").await;
+    let control = JobControl::new("rebalance", 0, Arc::default(), Arc::new(SystemClock));
+    let mut rebalance = RebalanceJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock));
+    // The first census is that of the start, and damage has caused the second one.
+    for round in 1..=2 {
+        assert_eq!(rebalance.step(&control).await.unwrap(), Step::Busy);
+        clock.advance(Duration::from_secs(600));
+        steps_until_idle(&mut rebalance, &control).await;
+        for key in ["read", "unread"] {
+            fixture.put(&bucket, &format!("{key}{round}"), &body(round, LARGE)).await;
+        }
+        fixture.files().iter().for_each(|(_, path)| unlink(path));
+        let object = fixture.object(&bucket, &format!("read{round}")).await.unwrap();
+        assert!(fixture.read(&object, 0..1).await.is_err());
+    }
+    steps_until_idle(&mut rebalance, &control).await;
+    assert_eq!(fixture.repairs().len(), 4);
 }
 
 #[tokio::test]
