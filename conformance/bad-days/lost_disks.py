@@ -2,6 +2,7 @@
 
 import contextlib
 import pathlib
+import shutil
 import time
 
 from place import Place
@@ -41,8 +42,10 @@ def rescue_all(source: str, count: int, patience: float) -> str:
         until("the end of the census", lambda: all(job["state"] == "idle" for job in first.json("holdall job list")["jobs"]
                                                    if job["name"] in ("pack", "rebalance")), patience)
         last_census = first.json("holdall status")["redundancy"]["last_census"]
-        for file in part_files(first.volumes[:3]):
+        for file in part_files(first.volumes[:2]):
             file.unlink(missing_ok=True)
+        for directory in first.volumes[2].glob("blobs/*"):
+            shutil.rmtree(directory)
         begun, cpu = time.monotonic(), first.cpu_seconds()
         with contextlib.suppress(Interrupted):
             first.client().request("GET", "/photos/large/0")

@@ -1,15 +1,9 @@
 //! Operations on the part files of one volume for repair and census.
 
-use std::io;
-use std::path::Path;
-use std::path::PathBuf;
-
 use super::Error;
 use super::PartName;
 use super::Volume;
-use super::VolumeErrorKind;
 use crate::base::BlobId;
-use crate::sys::disk::is_temporary;
 
 impl Volume {
     /// Returns whether a part file of this id is being written, or was given up and is not deleted yet. Such
@@ -40,13 +34,8 @@ impl Volume {
     /// Lists the part files whose ids begin with this byte, in order.
     #[doc(hidden)]
     pub fn list_files(&self, first: u8) -> Result<Vec<PartName>, Error> {
-        let directory = self.shard(first);
-        let names = self.names_in_shard(&directory).map_err(|error| match error.kind() {
-            // The directories for part files exist on every volume, so the whole volume is missing.
-            io::ErrorKind::NotFound => Error::new("list", &directory, VolumeErrorKind::Missing),
-            _ => Error::io("list", &directory, error),
-        })?;
-        let mut names: Vec<PartName> = names.iter().filter_map(|name| PartName::parse(name)).collect();
+        let mut names: Vec<PartName> =
+            self.names(first)?.iter().filter_map(|name| PartName::parse(name)).collect();
         // No read finds a file in the wrong directory.
         names.retain(|name| name.blob.as_bytes()[0] == first);
         names.sort_unstable();
@@ -63,7 +52,7 @@ impl Volume {
     #[doc(hidden)]
     pub fn adopt_file(&self, written: BlobId, name: PartName) -> Result<(), Error> {
         let (id, from, path) = (name.blob, self.path(PartName { blob: written, ..name }), self.path(name));
-        let renamed = self.ensure_shard(&path).and_then(|()| self.disk.rename(&from, &path));
+        let renamed = self.add_file(id, || self.disk.rename(&from, &path));
         renamed.map_err(|error| Error::io("adopt", &path, error))?;
         for shard in [id, written].map(|id| id.as_bytes()[0]) {
             let directory = self.shard(shard);
@@ -73,27 +62,6 @@ impl Volume {
             }
         }
         Ok(())
-    }
-
-    /// Creates the directory of a part file on a temporary volume. Other volumes have all these directories.
-    pub(super) fn ensure_shard(&self, file: &Path) -> io::Result<()> {
-        file.parent()
-            .filter(|_| is_temporary(&self.root))
-            .map_or(Ok(()), |shard| self.disk.create_dirs(shard))
-    }
-
-    /// Lists a directory for part files. A temporary volume may not have created the directory yet.
-    pub(super) fn names_in_shard(&self, directory: &Path) -> io::Result<Vec<String>> {
-        match self.disk.list(directory) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound && is_temporary(&self.root) => {
-                Ok(Vec::new())
-            }
-            listed => listed,
-        }
-    }
-
-    pub(super) fn shard(&self, shard: u8) -> PathBuf {
-        self.root.join("blobs").join(format!("{shard:02x}"))
     }
 }
 

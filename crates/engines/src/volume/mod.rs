@@ -15,6 +15,7 @@
 mod buffer;
 pub mod capacity;
 mod copies;
+mod directories;
 mod encoder;
 mod error;
 mod flushes;
@@ -55,7 +56,6 @@ use crate::sys::disk::Medium;
 use crate::sys::disk::NewFile;
 use crate::sys::disk::Space;
 use crate::sys::disk::is_readable_by_others;
-use crate::sys::disk::is_temporary;
 use crate::sys::disk::lacks_modes;
 use crate::sys::disk::minio_data_around;
 use crate::sys::failpoint::failpoint;
@@ -124,6 +124,7 @@ pub struct Volume {
     disk: Arc<dyn Disk>,
     root: PathBuf,
     identity: VolumeIdentity,
+    directories: directories::PartDirectories,
     writing: Writing,
     /// `true` if the last sync of a part file was slow.
     has_slow_syncs: Arc<AtomicBool>,
@@ -159,14 +160,7 @@ impl Volume {
         if names.iter().any(|name| identity::is_foreign(name)) {
             return Err(Error::new("format", root, VolumeErrorKind::Foreign));
         }
-        // These directories take 1 MiB, so a temporary volume creates them when it needs them.
-        let last = if is_temporary(root) { 0 } else { u8::MAX };
-        for number in 0..=last {
-            let directory = root.join("blobs").join(format!("{number:02x}"));
-            disk.create_dirs(&directory).map_err(|error| Error::io("format", &directory, error))?;
-        }
-        let blobs = root.join("blobs");
-        disk.sync_dir(&blobs).map_err(|error| Error::io("format", &blobs, error))?;
+        directories::create_all(disk.as_ref(), root).map_err(|error| Error::io("format", root, error))?;
         identity.write(disk.as_ref(), root)?;
         // The directory may be new. Its entry in the parent directory must be durable too, or a crash would
         // lose the volume.
@@ -186,6 +180,7 @@ impl Volume {
 
     fn with(disk: Arc<dyn Disk>, root: &Path, identity: VolumeIdentity) -> Self {
         Self {
+            directories: directories::PartDirectories::of(disk.as_ref(), root),
             disk,
             root: root.to_owned(),
             identity,
@@ -325,7 +320,8 @@ impl Volume {
         if !self.writing.lock().insert(name) {
             return Err(Error::io("create", &path, std::io::ErrorKind::AlreadyExists.into()));
         }
-        match self.ensure_shard(&path).and_then(|()| self.disk.create(&path, new)) {
+        let created = self.add_file(name.blob, || self.disk.create(&path, new));
+        match self.check_directory("create", &path, created) {
             Ok(file) => {
                 let writing =
                     (Arc::clone(&self.writing), Arc::clone(&self.has_slow_syncs), length_hint.is_none());
@@ -336,11 +332,7 @@ impl Volume {
             }
             Err(error) => {
                 self.writing.lock().remove(&name);
-                // The directories for part files exist on every volume, so the whole volume is missing.
-                match error.kind() == std::io::ErrorKind::NotFound {
-                    true => Err(Error::new("create", &path, VolumeErrorKind::Missing)),
-                    false => Err(Error::io("create", &path, error)),
-                }
+                Err(error)
             }
         }
     }
@@ -433,13 +425,6 @@ impl Volume {
             }
         }
         Ok(listed)
-    }
-
-    /// Lists all names in the directory for part files whose ids begin with this byte. They are unordered,
-    /// and may be names of other files.
-    pub fn names(&self, first: u8) -> Result<Vec<String>, Error> {
-        let directory = self.shard(first);
-        self.names_in_shard(&directory).map_err(|error| Error::io("list", &directory, error))
     }
 
     /// Returns the size and the free space of the volume's disk.

@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use super::PartName;
 use super::Volume;
 use super::VolumeIdentity;
+use super::directories;
 use super::identity;
 use crate::sys::disk::Disk;
 use crate::sys::disk::LedgerError;
@@ -46,11 +47,10 @@ impl Volume {
     pub(super) fn watch_pool(&mut self) {
         let Some(mut ledger) = PoolLedger::of(&self.root.join(identity::NAME)) else { return };
         // The disk that an operator has given up may have had the only copy of a directory.
-        let is_confirmed = ledger.is_confirmed();
-        for number in (0..=u8::MAX).filter(|_| is_confirmed) {
-            if let Err(error) = self.disk.create_dirs(&self.shard(number)) {
-                tracing::warn!(volume = %self.root.display(), %error, "a directory for part files cannot be created");
-            }
+        if ledger.is_confirmed()
+            && let Err(error) = directories::create_all(self.disk.as_ref(), &self.root)
+        {
+            tracing::warn!(volume = %self.root.display(), %error, "a directory for part files cannot be created");
         }
         // A loss persists, and is reported by the next check.
         let is_unrecorded = AtomicBool::new(matches!(ledger.begin(), Err(LedgerError::Unrecorded)));
