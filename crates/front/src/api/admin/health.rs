@@ -34,7 +34,11 @@ pub(super) fn blob_problems(redundancy: &Redundancy, weaker: u64, jobs: &[Job]) 
     let mut reasons = Vec::new();
     if redundancy.lost > 0 {
         let lost = count(redundancy.lost, "blob has", "blobs have");
-        reasons.push(format!("{lost} neither a valid copy nor enough shards on reachable volumes: bring absent volumes back, or restore from a backup"));
+        let remedy = match is_running("rescue", jobs) {
+            true => "wait for the job rescue, which takes what it can from the standby and the backups",
+            false => "bring absent volumes back, or restore from a backup",
+        };
+        reasons.push(format!("{lost} neither a valid copy nor enough shards on reachable volumes: {remedy}"));
     }
     let repairable = redundancy.queued.saturating_sub(redundancy.lost);
     if repairable > 0 {
@@ -143,7 +147,11 @@ pub(super) fn stalled_drain(
 }
 
 fn is_recoding(jobs: &[Job]) -> bool {
-    jobs.iter().any(|job| job.name == "recode" && job.state == "running")
+    is_running("recode", jobs)
+}
+
+fn is_running(name: &str, jobs: &[Job]) -> bool {
+    jobs.iter().any(|job| job.name == name && job.state == "running")
 }
 
 /// Returns the problems of the parts in shared mode. The repair queue has all damage that the scrub has found and that is still there.

@@ -51,6 +51,10 @@ fn every_problem_is_a_reason() {
         one(reasons_of(|it, _, _| (it.queued, it.lost) = (4, 4))),
         "4 blobs have neither a valid copy nor enough shards on reachable volumes: bring absent volumes back, or restore from a backup"
     );
+    let during_rescue = one(reasons_of(|it, _, job| {
+        (it.queued, it.lost, job.name, job.state) = (4, 4, "rescue".to_owned(), "running".to_owned());
+    }));
+    assert!(during_rescue.contains("wait for the job rescue"), "{during_rescue}");
     assert_eq!(reasons_of(|it, _, _| (it.queued, it.lost) = (5, 4)).len(), 2);
     assert_eq!(
         one(reasons_of(|it, _, _| it.blobs_by_copies = Some(vec![0, 1, 2, 9, 9]))),
