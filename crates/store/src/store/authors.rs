@@ -37,6 +37,8 @@ pub enum AuthorRole {
     Writer,
     /// It has made the deletion, rename or restore that an entry of the trash records.
     Actor,
+    /// It has given a file the name of a backup file, which nobody has changed since.
+    Saver,
 }
 
 impl AuthorRole {
@@ -44,6 +46,7 @@ impl AuthorRole {
         match self {
             Self::Writer => ":writer",
             Self::Actor => ":actor",
+            Self::Saver => ":saver",
         }
     }
 

@@ -24,6 +24,8 @@ use crate::store::ChangeOrigin;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::UpdateError;
+use crate::store::authors::Author;
+use crate::store::authors::AuthorRole;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::trash::key_history::SAVE_TIME;
 use crate::store::trash::key_history::is_save;
@@ -270,7 +272,7 @@ impl SharedPaths<'_> {
         Box::pin(self.rebind(transaction, (from.bucket, from.key.as_str()), to)).await
     }
 
-    /// Gives a new object the links and shares that its key has just lost to the backup file `KEY~`. Some programs never delete
+    /// Gives a new object the links and shares that its author has just moved to the backup file `KEY~`. Some programs never delete
     /// that file. If the new object arrives by a rename, `from` has its earlier key and the time at which it was written. Returns
     /// whether it has got any.
     pub(in crate::store) async fn return_from_backup(
@@ -278,6 +280,7 @@ impl SharedPaths<'_> {
         transaction: &mut Transaction,
         (bucket, key): (BucketId, &str),
         from: Option<(&str, Timestamp)>,
+        author: &Author,
     ) -> Result<bool, Error> {
         let backup = format!("{key}~");
         let is_new_content = |(from, written): (&str, Timestamp)| {
@@ -299,6 +302,11 @@ impl SharedPaths<'_> {
         {
             return Ok(false);
         }
+        let file = self.store.objects().read_row(keys::current(bucket, &backup)).await?;
+        let Some(file) = file.filter(|it| AuthorRole::Saver.read(&it.record).as_ref() == Some(author)) else {
+            return Ok(false);
+        };
+        transaction.expect(Expect::Revision(file.row, file.revision));
         self.rebind(transaction, (bucket, &backup), Some(GrantHeir::Saved(key))).await.map(|()| true)
     }
 

@@ -54,7 +54,7 @@ async fn with_document(server: &Server, is_old: bool) -> (Person<'_>, String) {
     (ada, id_of(server, "doc").await)
 }
 
-async fn enable_versioning(person: &Person<'_>) {
+pub(super) async fn enable_versioning(person: &Person<'_>) {
     let document = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
     assert_eq!(
         person.server.send("PUT", &format!("/{}?versioning", person.home), &[], document).await.status,

@@ -6,7 +6,9 @@ use super::Server;
 use super::actors::policy;
 use super::actors::statement;
 use super::file_history::moment;
+use super::file_ids::enable_versioning;
 use super::sharing::visitor;
+use super::temporary_names::play;
 use crate::recovery::Recovery as _;
 use crate::recovery::restore::request::TimeRestore;
 use crate::s3::name::BucketName;
@@ -147,6 +149,23 @@ async fn the_upload_of_a_visitor_is_no_save() {
     assert_eq!(bob.s3("GET", (&ada.home, "in/notes"), "").await.0, 403);
     ada.remove("in/notes~").await;
     assert_eq!(bob.s3("GET", (&ada.home, "in/notes"), "").await.0, 403);
+}
+
+#[actix_rt::test]
+async fn a_share_returns_from_a_backup_file_only_to_content_of_the_person_who_has_renamed_the_file() {
+    for (steps, status) in [("d>d~ +d", 200), ("d>d~ *d", 403), ("d>d~ *d~ *d", 403), ("d>d~ *d~ +d", 403)] {
+        for has_versioning in [false, true] {
+            let server = Server::new();
+            let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+            if has_versioning {
+                enable_versioning(&ada).await;
+            }
+            play(&ada, "+d", 1).await;
+            ada.call("PUT", "shares", json!({ "key": "d", "name": "bob", "access": "read" })).await;
+            play(&ada, steps, 2).await;
+            assert_eq!(bob.s3("GET", (&ada.home, "d"), "").await.0, status, "{steps} {has_versioning}");
+        }
+    }
 }
 
 #[actix_rt::test]

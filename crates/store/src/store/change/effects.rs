@@ -303,7 +303,10 @@ impl<'a> KeyChange<'a> {
                     .await;
             }
         }
-        if self.attempt.follows_other_author || sharing.return_from_backup(self.rows(), path, from).await? {
+        let Some(author) = self.author().filter(|_| !self.attempt.follows_other_author) else {
+            return Ok(());
+        };
+        if sharing.return_from_backup(self.rows(), path, from, &author).await? {
             return Ok(());
         }
         let Some(from) = from else { return Ok(()) };

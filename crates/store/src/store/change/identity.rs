@@ -49,6 +49,7 @@ impl KeyChange<'_> {
             && may_be_backup(key)
             && from.is_none_or(|from| !is_temporary(from) && is_beside(from, key));
         self.attempt.backup_key = is_backup.then(|| key.to_owned());
+        AuthorRole::Saver.write(new, self.author().filter(|_| is_backup).as_ref());
         self.attempt.moves_id = self.cause.is_rename() && !is_backup;
         self.attempt.follows_other_author = from.is_some() && AuthorRole::Writer.read(new) != self.author();
         // An earlier attempt may have given a client's new version an id.
