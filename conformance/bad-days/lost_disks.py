@@ -2,8 +2,8 @@
 
 import contextlib
 import pathlib
-import shutil
 import time
+from collections.abc import Callable
 
 from place import Place
 from place import scratch
@@ -20,8 +20,22 @@ def part_files(volumes: list[pathlib.Path]) -> list[pathlib.Path]:
     return [file for volume in volumes for file in volume.glob("blobs/*/*")]
 
 
-def rescue_all(source: str, count: int, patience: float) -> str:
-    """Loses `count` objects, of which a client reads one. Returns the figures of their rescue."""
+def lose_files(place: Place) -> None:
+    """Deletes the part files of three disks, and reads one object."""
+    for file in part_files(place.volumes[:3]):
+        file.unlink(missing_ok=True)
+    with contextlib.suppress(Interrupted):
+        place.client().request("GET", "/photos/large/0")
+
+
+def lose_directories(place: Place) -> None:
+    """Empties `blobs/` on three disks of a server that no client uses."""
+    for number, directory in enumerate([directory for volume in place.volumes[:3] for directory in volume.glob("blobs/*")]):
+        directory.rename(place.folder / f"lost{number}")
+
+
+def rescue_all(source: str, count: int, patience: float, lose: Callable[[Place], None] = lose_files) -> str:
+    """Loses `count` objects, and returns the figures of their rescue."""
     with scratch() as (folder, ends):
         first, second = Place(folder / "first", ends), Place(folder / "second", ends)
         first.volumes = [first.folder / f"disk{number}" for number in range(1, 7)]
@@ -42,13 +56,8 @@ def rescue_all(source: str, count: int, patience: float) -> str:
         until("the end of the census", lambda: all(job["state"] == "idle" for job in first.json("holdall job list")["jobs"]
                                                    if job["name"] in ("pack", "rebalance")), patience)
         last_census = first.json("holdall status")["redundancy"]["last_census"]
-        for file in part_files(first.volumes[:2]):
-            file.unlink(missing_ok=True)
-        for directory in first.volumes[2].glob("blobs/*"):
-            shutil.rmtree(directory)
+        lose(first)
         begun, cpu = time.monotonic(), first.cpu_seconds()
-        with contextlib.suppress(Interrupted):
-            first.client().request("GET", "/photos/large/0")
 
         def is_repaired() -> bool:
             time.sleep(count / 100_000)

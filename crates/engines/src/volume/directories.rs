@@ -1,7 +1,7 @@
 //! The directories `blobs/00` to `blobs/ff` of a volume.
 //!
-//! A deleted directory counts as empty, and is created again with the next part file, so that repair refills the
-//! volume. That is wrong if a disk may be missing instead: in a union file system, and if `blobs/` may be a mount point.
+//! A deleted directory counts as empty, and is created again, so that repair refills the volume. That is wrong if a disk may be
+//! missing instead: in a union file system, and if `blobs/` may be a bare mount point.
 
 use std::io;
 use std::path::Path;
@@ -16,28 +16,33 @@ use super::Volume;
 use super::VolumeErrorKind;
 use crate::base::BlobId;
 use crate::sys::disk::Disk;
+use crate::sys::disk::is_mount_point;
 use crate::sys::disk::is_temporary;
-use crate::sys::machine::device_number;
 use crate::sys::machine::is_on_fuse;
 
 const BLOBS: &str = "blobs";
 
+/// Number of directories of a volume.
+pub(super) const ALL: usize = 256;
+
 /// The state of a volume's directories for part files.
+#[derive(Default)]
 pub(super) struct PartDirectories {
-    /// `true` if `blobs/` had content on the file system of the volume when that was opened, and so is no mount point.
-    is_own: bool,
+    /// `true` if `blobs/` has been an ordinary directory of the volume since that was opened.
+    is_ordinary: AtomicBool,
     /// Locked for writing until new directories are durable, because files in them must not be acknowledged earlier.
     creation: RwLock<()>,
-    /// `true` if the last operation has missed its directory, and `blobs/` may be a mount point.
-    is_in_doubt: AtomicBool,
+    /// `true` if the last creation of directories has failed.
+    is_unmended: AtomicBool,
+    /// `true` if directories are missing, and so may be a disk.
+    may_lack_mount: AtomicBool,
+    /// `true` if directories were deleted, and no census has been requested since.
+    has_new_loss: AtomicBool,
 }
 
 impl PartDirectories {
     pub(super) fn of(disk: &dyn Disk, root: &Path) -> Self {
-        let blobs = root.join(BLOBS);
-        let has_content = disk.list(&blobs).is_ok_and(|names| !names.is_empty());
-        let is_own = has_content && device_number(&blobs) == device_number(root);
-        Self { is_own, creation: RwLock::default(), is_in_doubt: AtomicBool::default() }
+        Self { is_ordinary: (!is_elsewhere(root) && has_disk(disk, root)).into(), ..Self::default() }
     }
 }
 
@@ -47,6 +52,27 @@ pub(super) fn create_all(disk: &dyn Disk, root: &Path) -> io::Result<()> {
     let last = if is_temporary(root) { 0 } else { u8::MAX };
     (0..=last).try_for_each(|first| disk.create_dirs(&directory_of(root, first)))?;
     disk.sync_dir(&root.join(BLOBS))
+}
+
+/// Returns the number of directories that a volume has.
+pub(super) fn count(disk: &dyn Disk, root: &Path) -> io::Result<usize> {
+    let is_directory =
+        |name: &&String| name.len() == 2 && name.bytes().all(|it| b"0123456789abcdef".contains(&it));
+    let listed = disk.list(&root.join(BLOBS));
+    if is_not_found(&listed) { Ok(0) } else { Ok(listed?.iter().filter(is_directory).count()) }
+}
+
+/// Returns whether `blobs/` is a symbolic link or has a mount.
+fn is_elsewhere(root: &Path) -> bool {
+    let blobs = root.join(BLOBS);
+    blobs.is_symlink() || is_mount_point(&blobs)
+}
+
+/// Returns whether `blobs/` cannot be a bare mount point: it has a directory or a mount, or does not exist.
+fn has_disk(disk: &dyn Disk, root: &Path) -> bool {
+    count(disk, root).is_ok_and(|count| count > 0)
+        || is_mount_point(&root.join(BLOBS))
+        || disk.list(root).is_ok_and(|names| names.iter().all(|name| name != BLOBS))
 }
 
 fn directory_of(root: &Path, first: u8) -> PathBuf {
@@ -66,63 +92,99 @@ impl Volume {
     /// Lists all names in the directory for part files whose ids begin with this byte. They are unordered,
     /// and may be names of other files.
     pub fn names(&self, first: u8) -> Result<Vec<String>, Error> {
-        let (directory, _no_creation) = (self.shard(first), self.directories.creation.read());
+        let directory = self.shard(first);
         let listed = self.disk.list(&directory);
-        let is_empty = is_not_found(&listed) && (is_temporary(&self.root) || self.has_lost_directories());
-        self.check_directory("list", &directory, if is_empty { Ok(Vec::new()) } else { listed })
+        match is_not_found(&listed) && (is_temporary(&self.root) || self.shows_all_files()) {
+            true => Ok(Vec::new()),
+            false => listed.map_err(|error| self.directory_error("list", &directory, error)),
+        }
     }
 
     /// Runs an operation that puts a file into the directory of a blob.
     pub(super) fn add_file<T>(&self, blob: BlobId, add: impl Fn() -> io::Result<T>) -> io::Result<T> {
-        let no_creation = self.directories.creation.read();
-        let added = add();
-        drop(no_creation);
-        match is_not_found(&added) {
-            true => self.create_lost_directories(blob.as_bytes()[0]).and_then(|()| add()),
-            false => added,
+        let attempt = || {
+            let _no_creation = self.directories.creation.read();
+            add()
+        };
+        let added = attempt();
+        if !is_not_found(&added) {
+            return added;
         }
+        match is_temporary(&self.root) {
+            true => self.disk.create_dirs(&self.shard(blob.as_bytes()[0]))?,
+            false => self.mend_directories()?,
+        }
+        attempt()
     }
 
-    fn create_lost_directories(&self, first: u8) -> io::Result<()> {
-        let (directory, _creation) = (self.shard(first), self.directories.creation.write());
-        if is_temporary(&self.root) {
-            return self.disk.create_dirs(&directory);
-        }
-        if !(is_not_found(&self.disk.list(&directory)) && self.has_lost_directories()) {
+    /// Looks for missing directories. They are created again, unless their disk may be missing.
+    #[doc(hidden)]
+    pub fn mend_directories(&self) -> io::Result<()> {
+        let (disk, root, state) = (self.disk.as_ref(), &self.root, &self.directories);
+        if is_temporary(root) || is_on_fuse(root) {
             return Ok(());
         }
-        tracing::error!(volume = %self.root.display(), "directories for part files were deleted, and are created again");
-        create_all(self.disk.as_ref(), &self.root).and_then(|()| self.disk.sync_dir(&self.root))
+        state.is_ordinary.fetch_and(!is_elsewhere(root), Ordering::Relaxed);
+        let is_intact = || Ok::<_, io::Error>(count(disk, root)? == ALL && !self.is_unmended());
+        let is_missing = !is_intact()? && self.is_there();
+        let is_deleted = is_missing && self.shows_all_files();
+        state.may_lack_mount.store(is_missing && !is_deleted, Ordering::Relaxed);
+        let Some(_creation) = is_deleted.then(|| state.creation.write()) else { return Ok(()) };
+        // Another thread may have been first.
+        if is_intact()? {
+            return Ok(());
+        }
+        if !self.is_unmended() {
+            tracing::error!(volume = %root.display(), "directories for part files were deleted, and are created again");
+            state.has_new_loss.store(true, Ordering::Relaxed);
+        }
+        let created = create_all(disk, root).and_then(|()| disk.sync_dir(root));
+        state.is_unmended.store(created.is_err(), Ordering::Relaxed);
+        created
+    }
+
+    fn is_unmended(&self) -> bool {
+        self.directories.is_unmended.load(Ordering::Relaxed)
     }
 
     /// Returns whether a missing directory was deleted, and is not on a missing disk.
-    fn has_lost_directories(&self) -> bool {
-        let lacks_blobs = || self.disk.list(&self.root).is_ok_and(|names| names.iter().all(|it| it != BLOBS));
-        !is_on_fuse(&self.root) && self.is_there() && (self.directories.is_own || lacks_blobs())
+    fn shows_all_files(&self) -> bool {
+        !is_on_fuse(&self.root)
+            && self.is_there()
+            && (self.directories.is_ordinary.load(Ordering::Relaxed)
+                || has_disk(self.disk.as_ref(), &self.root))
     }
 
-    /// Converts the result of an operation in a directory for part files. If that is missing, so is a disk.
-    pub(super) fn check_directory<T>(
-        &self,
-        operation: &'static str,
-        path: &Path,
-        result: io::Result<T>,
-    ) -> Result<T, Error> {
-        let is_missing = is_not_found(&result);
-        let is_in_doubt =
-            is_missing && !self.directories.is_own && !is_on_fuse(&self.root) && self.is_there();
-        self.directories.is_in_doubt.store(is_in_doubt, Ordering::Relaxed);
-        result.map_err(|error| match (is_in_doubt, is_missing) {
-            (true, _) => Error::io(operation, path, io::Error::other("its directory is missing")),
-            (_, true) => Error::new(operation, path, VolumeErrorKind::Missing),
+    /// Converts the error of an operation in a directory for part files. If that is missing, so is a disk.
+    pub(super) fn directory_error(&self, operation: &'static str, path: &Path, error: io::Error) -> Error {
+        match error.kind() {
+            io::ErrorKind::NotFound if self.is_there() => {
+                Error::io(operation, path, io::Error::other("the directory is missing; is its disk mounted?"))
+            }
+            io::ErrorKind::NotFound => Error::new(operation, path, VolumeErrorKind::Missing),
             _ => Error::io(operation, path, error),
-        })
+        }
     }
 
-    /// Returns whether `blobs/` lacks its directories, and may be the mount point of a missing disk. This reads no disk.
+    /// Returns whether `blobs/` lacked its directories at the last look, and may be a bare mount point.
+    pub(super) fn may_lack_mount(&self) -> bool {
+        self.directories.may_lack_mount.load(Ordering::Relaxed)
+    }
+
+    /// Describes why directories were missing at the last look, and the remedy.
     #[doc(hidden)]
-    pub fn may_lack_mount(&self) -> bool {
-        self.directories.is_in_doubt.load(Ordering::Relaxed)
+    pub fn directory_problem(&self) -> Option<&'static str> {
+        let empty = "has no directories in blobs/; mount the disk that belongs there or, if its files are lost, create blobs/00 as \
+                     the server's user";
+        let unmended = "has lost directories in blobs/, which cannot be created again; check that the server's user owns blobs/, \
+                        and that its disk has room";
+        self.may_lack_mount().then_some(empty).or_else(|| self.is_unmended().then_some(unmended))
+    }
+
+    /// Returns whether directories were found deleted since the last call.
+    #[doc(hidden)]
+    pub fn take_new_loss(&self) -> bool {
+        self.directories.has_new_loss.swap(false, Ordering::Relaxed)
     }
 }
 

@@ -320,8 +320,7 @@ impl Volume {
         if !self.writing.lock().insert(name) {
             return Err(Error::io("create", &path, std::io::ErrorKind::AlreadyExists.into()));
         }
-        let created = self.add_file(name.blob, || self.disk.create(&path, new));
-        match self.check_directory("create", &path, created) {
+        match self.add_file(name.blob, || self.disk.create(&path, new)) {
             Ok(file) => {
                 let writing =
                     (Arc::clone(&self.writing), Arc::clone(&self.has_slow_syncs), length_hint.is_none());
@@ -332,7 +331,7 @@ impl Volume {
             }
             Err(error) => {
                 self.writing.lock().remove(&name);
-                Err(error)
+                Err(self.directory_error("create", &path, error))
             }
         }
     }

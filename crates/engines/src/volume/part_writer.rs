@@ -126,6 +126,8 @@ impl PartWriter {
             false => self.sync_file().and_then(|()| self.sync_directory())?,
         }
         self.has_slow_syncs.store(timer::since(begun) >= SLOW_SYNC, Ordering::Relaxed);
+        // The sync of a deleted file succeeds too.
+        self.disk.stat(&self.path).map_err(|error| self.failed("sync", error))?;
         failpoint!("volume::part::after_dir_sync");
         let length = tail.offset + bytes.len() as u64;
         if length >= UNCACHED_FROM_BYTES && !self.file.is_direct() {

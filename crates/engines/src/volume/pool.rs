@@ -81,8 +81,7 @@ impl Volume {
 /// Describes the directories for part files that a volume on FUSE lacks. This needs no ledger, and applies to any union file system.
 fn missing_directories(disk: &dyn Disk, root: &Path) -> Option<String> {
     let is_formatted = is_on_fuse(root) && !is_temporary(root) && VolumeIdentity::read(disk, root).is_ok();
-    let found = is_formatted.then(|| disk.list(&root.join("blobs")).unwrap_or_default())?;
-    let missing = (0..=u8::MAX).filter(|number| !found.contains(&format!("{number:02x}"))).count();
+    let missing = is_formatted.then(|| directories::ALL - directories::count(disk, root).unwrap_or(0))?;
     (missing > 0).then(|| {
         format!(
             "{missing} of the directories blobs/00 to blobs/ff are missing; mount all disks of its pool, or create them if they are lost"

@@ -37,7 +37,7 @@ impl Volume {
     pub fn probe(&self) -> Probe {
         let begun = timer::now();
         let missing = || Error::new("probe", &self.root, VolumeErrorKind::Missing);
-        if !self.is_there() || self.may_lack_mount() && self.names(0).is_err() {
+        if !self.is_there() || self.may_lack_mount() {
             return Probe { read: Err(missing()), written: Err(missing()) };
         }
         let written = write_probe(self.disk.as_ref(), &self.root, &self.has_direct_writes)

@@ -85,13 +85,12 @@ impl<'a> Volumes<'a> {
         let open = "keeps no file modes, so other users can access its keys and objects; mount it with umask=077 or the like";
         let unrecorded = "is on a pool whose disks cannot be recorded, so the loss of one could go unnoticed; mount the pool with \
                           xattr=passthrough, on writable disks with extended attributes";
-        let empty = "has no directories in blobs/; mount the disk that belongs there, or remove the empty blobs/ if its files are lost";
         let (members, mut problems) = (self.store.local_volumes.members(), Vec::new());
         for volume in members.slots().iter().filter_map(|slot| slot.volume()) {
             let found = [
                 volume.lacks_modes().then_some(open),
                 volume.has_unrecorded_pool().then_some(unrecorded),
-                volume.may_lack_mount().then_some(empty),
+                volume.directory_problem(),
             ];
             problems.extend(
                 found.iter().flatten().map(|problem| format!("{} {problem}", volume.root().display())),

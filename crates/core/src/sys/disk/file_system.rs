@@ -57,6 +57,11 @@ pub fn is_in_memory(path: &Path) -> bool {
     rustix::fs::statfs(path).is_ok_and(|system| IN_MEMORY.contains(&(system.f_type as u64 & 0xffff_ffff)))
 }
 
+/// Returns whether a file system is mounted at a directory, or at the target of a symbolic link.
+pub fn is_mount_point(path: &Path) -> bool {
+    os::is_mount_root(path) || file_system_of(path).ok() != file_system_of(&path.join("..")).ok()
+}
+
 /// Returns the highest ancestor of an existing path on the same file system.
 pub(super) fn mount_point_of(path: &Path) -> Option<PathBuf> {
     let (path, device) = (path.canonicalize().ok()?, file_system_of(path).ok());

@@ -30,6 +30,7 @@ use crate::base::Timestamp;
 pub use file_system::FileSystem;
 pub use file_system::check_writable;
 pub use file_system::is_in_memory;
+pub use file_system::is_mount_point;
 pub use file_system::mode_of;
 pub use lock::FileLock;
 pub use log_file::LogFile;

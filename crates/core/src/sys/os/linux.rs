@@ -16,6 +16,7 @@ use rustix::fs::FallocateFlags;
 use rustix::fs::Mode;
 use rustix::fs::OFlags;
 use rustix::fs::ResolveFlags;
+use rustix::fs::StatxAttributes;
 use rustix::fs::StatxFlags;
 use rustix::io::Errno;
 use rustix::io::ReadWriteFlags;
@@ -32,6 +33,12 @@ pub fn direct_io_alignment(file: &File) -> Option<(usize, usize)> {
     let stat = rustix::fs::statx(file, "", AtFlags::EMPTY_PATH, StatxFlags::DIOALIGN).ok()?;
     let is_known = stat.stx_mask & StatxFlags::DIOALIGN.bits() != 0;
     is_known.then_some((stat.stx_dio_mem_align as usize, stat.stx_dio_offset_align as usize))
+}
+
+/// Returns whether a directory is the root of a mount, also of a bind mount. Linux before 5.8 does not say.
+pub fn is_mount_root(path: &std::path::Path) -> bool {
+    rustix::fs::statx(rustix::fs::CWD, path, AtFlags::empty(), StatxFlags::empty())
+        .is_ok_and(|stat| stat.stx_attributes.contains(StatxAttributes::MOUNT_ROOT))
 }
 
 /// Allocates disk space for a file without changing its length. A file system that cannot do this lets the file grow with each write.

@@ -28,6 +28,7 @@ pub(super) use system::direct_io_alignment;
 pub use system::discard_received;
 pub(super) use system::drop_from_page_cache;
 pub(super) use system::forbid_core_dumps;
+pub(super) use system::is_mount_root;
 pub use system::open_beneath;
 pub(super) use system::own_program;
 pub(super) use system::preallocate;

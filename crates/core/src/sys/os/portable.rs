@@ -21,6 +21,11 @@ pub fn direct_io_alignment(_: &File) -> Option<(usize, usize)> {
     None
 }
 
+/// Returns `false`, so that only device numbers show a mount.
+pub fn is_mount_root(_: &std::path::Path) -> bool {
+    false
+}
+
 /// Allocates nothing: the file grows with each write.
 pub fn preallocate(_: &File, _bytes: u64) -> io::Result<()> {
     Ok(())

@@ -261,6 +261,8 @@ fn check_present(volume: &Volume) -> VolumeCheck {
     }
     match VolumeIdentity::read(volume.disk().as_ref(), volume.root()) {
         Ok(identity) if identity.volume_id == volume.id() => {
+            // The status reports a failure.
+            let _ = volume.mend_directories();
             volume.space().map_or(VolumeCheck::Unknown, VolumeCheck::Present)
         }
         Ok(other) => VolumeCheck::Absent(format!("another volume is in its place: {}", other.volume_id)),

@@ -137,10 +137,12 @@ impl BlobMaintenance<'_> {
         self.store.inspection.needs_census.store(true, Ordering::Relaxed);
     }
 
-    /// Returns whether a census was requested since the last call.
+    /// Returns whether a census was requested, or a volume has lost directories, since the last call.
     #[doc(hidden)]
     pub fn take_census_request(self) -> bool {
-        self.store.inspection.needs_census.swap(false, Ordering::Relaxed)
+        let members = self.store.local_volumes.members();
+        let losses = members.slots().iter().filter_map(|slot| slot.volume()).filter(|it| it.take_new_loss());
+        (losses.count() > 0) | self.store.inspection.needs_census.swap(false, Ordering::Relaxed)
     }
 
     /// Returns the fastest class that an object of a blob asks for. A part of an open upload keeps its class.
