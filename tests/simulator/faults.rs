@@ -100,7 +100,7 @@ impl World<'_> {
         self.promote_alone().map(|()| true)
     }
 
-    /// Flips a bit in a file of the last volume. The other volumes stay sound, so no data is lost.
+    /// Flips a bit in a file of the last volume, or deletes its directory. The other volumes stay sound, so no data is lost.
     pub fn damage_file(&mut self, site: usize, index: usize) -> bool {
         let Some(site) = self.sites.get_mut(site).filter(|site| site.config.storage.volumes.len() > 1) else {
             return false;
@@ -114,7 +114,8 @@ impl World<'_> {
             file.write_all_at(&[byte[0] ^ 1], index as u64)
         };
         site.is_damaged = true;
-        flip().is_ok()
+        let damaged = if index % 3 == 2 { std::fs::remove_dir_all(file.parent().unwrap()) } else { flip() };
+        damaged.is_ok()
     }
 
     /// Destroys all copies of a part on the primary. After a scrub, it must come back from the standby.

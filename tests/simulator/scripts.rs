@@ -114,7 +114,7 @@ fn requests() -> Vec<Step> {
     steps
 }
 
-const COMMANDS: [Step; 29] = [
+const COMMANDS: [Step; 30] = [
     Step::Tune(0, true),
     Step::Chores(60),
     Step::AddStandby,
@@ -122,6 +122,7 @@ const COMMANDS: [Step; 29] = [
     Step::PauseJob("replication"),
     Step::StartJob("sweep"),
     Step::DamageFile { site: 0, file: 0 },
+    Step::DamageFile { site: 0, file: 2 },
     Step::Kill { site: 0, during: (1, "tmp/d.mov", PIECE) },
     Step::RotateKey,
     Step::FailOver,
