@@ -116,7 +116,8 @@ fn disconnected_clients_do_not_block_other_queries() {
         raw.send(document("select * from s3object", CSV));
         std::thread::sleep(Duration::from_millis(20));
     }
-    assert_eq!(records(&select(&client, "key", "select count(*) from s3object", CSV)), "1000000\n");
+    // A scan of the whole object would take most of the client's timeout, and with a stopped clock no keep-alive message is sent.
+    assert_eq!(records(&select(&client, "key", "select * from s3object limit 1000", CSV)), squares(1000));
 }
 
 #[test]
