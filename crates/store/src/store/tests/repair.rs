@@ -167,13 +167,13 @@ async fn repair_moves_copies_to_their_home_volumes() {
     assert!(std::fs::read(&files[0].1).unwrap() == original);
 }
 
-/// Makes a volume refuse new part files.
+/// Makes a volume refuse new part files. A file takes the place of its directories, which it would create again otherwise.
 #[expect(clippy::disallowed_methods, reason = "damage from outside")]
 fn hide(volume: &Volume, hidden: bool) {
     let (blobs, away) = (volume.root().join("blobs"), volume.root().join("away"));
     match hidden {
-        true => std::fs::rename(blobs, away).unwrap(),
-        false => std::fs::rename(away, blobs).unwrap(),
+        true => std::fs::rename(&blobs, away).and_then(|()| std::fs::write(&blobs, "")).unwrap(),
+        false => std::fs::remove_file(&blobs).and_then(|()| std::fs::rename(away, &blobs)).unwrap(),
     }
 }
 
