@@ -16,6 +16,7 @@ use super::Volume;
 use super::VolumeErrorKind;
 use crate::base::BlobId;
 use crate::sys::disk::Disk;
+use crate::sys::disk::check_writable;
 use crate::sys::disk::is_mount_point;
 use crate::sys::disk::is_temporary;
 use crate::sys::machine::is_on_fuse;
@@ -32,7 +33,7 @@ pub(super) struct PartDirectories {
     is_ordinary: AtomicBool,
     /// Locked for writing until new directories are durable, because files in them must not be acknowledged earlier.
     creation: RwLock<()>,
-    /// `true` if the last creation of directories has failed.
+    /// `true` if the last creation of directories has failed, or one of them has refused a file for its permissions.
     is_unmended: AtomicBool,
     /// `true` if directories are missing, and so may be a disk.
     may_lack_mount: AtomicBool,
@@ -83,6 +84,15 @@ fn is_not_found<T>(result: &io::Result<T>) -> bool {
     result.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
 }
 
+fn is_denied<T>(result: &io::Result<T>) -> bool {
+    result.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::PermissionDenied)
+}
+
+/// Fails if the permissions of a directory keep this process from writing there.
+fn check_permissions(root: &Path) -> io::Result<()> {
+    (0..=u8::MAX).map(|first| check_writable(&directory_of(root, first))).find(is_denied).unwrap_or(Ok(()))
+}
+
 impl Volume {
     /// Returns the directory of the part files whose ids begin with this byte.
     pub(super) fn shard(&self, first: u8) -> PathBuf {
@@ -107,6 +117,10 @@ impl Volume {
             add()
         };
         let added = attempt();
+        // A single directory of another user fails too few writes for the volume to fail.
+        if is_denied(&added) && !is_temporary(&self.root) && !is_on_fuse(&self.root) {
+            self.directories.is_unmended.store(true, Ordering::Relaxed);
+        }
         if !is_not_found(&added) {
             return added;
         }
@@ -139,6 +153,7 @@ impl Volume {
             state.has_new_loss.store(true, Ordering::Relaxed);
         }
         let created = create_all(disk, root).and_then(|()| disk.sync_dir(root));
+        let created = created.and_then(|()| check_permissions(root));
         state.is_unmended.store(created.is_err(), Ordering::Relaxed);
         created
     }
@@ -176,8 +191,8 @@ impl Volume {
     pub fn directory_problem(&self) -> Option<&'static str> {
         let empty = "has no directories in blobs/; mount the disk that belongs there or, if its files are lost, create blobs/00 as \
                      the server's user";
-        let unmended = "has lost directories in blobs/, which cannot be created again; check that the server's user owns blobs/, \
-                        and that its disk has room";
+        let unmended = "has directories in blobs/ that cannot be created or written; check that the server's user owns blobs/ \
+                        with all its content, and that its disk has room";
         self.may_lack_mount().then_some(empty).or_else(|| self.is_unmended().then_some(unmended))
     }
 

@@ -107,6 +107,15 @@ fn directories_that_cannot_be_created_are_reported_until_they_can() {
 }
 
 #[test]
+fn a_directory_that_refuses_a_file_is_reported_until_its_permissions_are_right() {
+    let (_folder, volume) = formatted();
+    volume.add_file(BLOB, || Err::<(), _>(io::ErrorKind::PermissionDenied.into())).unwrap_err();
+    assert!(volume.directory_problem().unwrap().contains("owns blobs/"));
+    volume.mend_directories().unwrap();
+    assert!(volume.directory_problem().is_none() && !volume.take_new_loss());
+}
+
+#[test]
 fn nothing_is_created_where_the_whole_volume_is_missing() {
     let (folder, volume) = formatted();
     fs::remove_dir_all(folder.path()).unwrap();
