@@ -37,7 +37,7 @@ pub enum AuthorRole {
     Writer,
     /// It has made the deletion, rename or restore that an entry of the trash records.
     Actor,
-    /// It has given a file the name of a backup file, which nobody has changed since.
+    /// It has given a file the name of a backup file. That version names it, and so does the delete marker at the old key.
     Saver,
 }
 

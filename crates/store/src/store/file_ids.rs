@@ -32,6 +32,9 @@ const FOLDER_ID: &str = "folder-id";
 /// Name of the user metadata with the id of a file.
 const FILE_ID: &str = ":id";
 
+/// Name of the user metadata in which the backup file of a save has the id of the file that is saved.
+const SAVED_ID: &str = ":saved";
+
 /// Length of a digest and of an id in bytes.
 const DIGEST_BYTES: usize = 12;
 
@@ -52,7 +55,16 @@ impl FileId {
 
     /// Returns the id that a version stores. Versions from before format 14 and new temporary files have none.
     pub fn stored_in(version: &Object) -> Option<Self> {
-        let (_, text) = version.body.user_metadata.iter().find(|(name, _)| name == FILE_ID)?;
+        Self::read(FILE_ID, version)
+    }
+
+    /// Returns the id of the file whose backup file a version is.
+    pub(super) fn saved_in(backup: &Object) -> Option<Self> {
+        Self::read(SAVED_ID, backup)
+    }
+
+    fn read(pair: &str, version: &Object) -> Option<Self> {
+        let (_, text) = version.body.user_metadata.iter().find(|(name, _)| name == pair)?;
         let mut id = [0; DIGEST_BYTES];
         hex::decode_to_slice(text, &mut id).ok().map(|()| Self(id))
     }
@@ -73,8 +85,17 @@ impl FileId {
 
     /// Replaces the id in the user metadata of a version.
     pub(super) fn store(id: Option<Self>, metadata: &mut Vec<(String, String)>) {
-        metadata.retain(|(name, _)| name != FILE_ID);
-        metadata.extend(id.map(|id| (FILE_ID.to_owned(), id.to_string())));
+        Self::write(FILE_ID, id, metadata);
+    }
+
+    /// Replaces the id that [`Self::saved_in`] returns.
+    pub(super) fn store_saved(id: Option<Self>, metadata: &mut Vec<(String, String)>) {
+        Self::write(SAVED_ID, id, metadata);
+    }
+
+    fn write(pair: &str, id: Option<Self>, metadata: &mut Vec<(String, String)>) {
+        metadata.retain(|(name, _)| name != pair);
+        metadata.extend(id.map(|id| (pair.to_owned(), id.to_string())));
     }
 }
 

@@ -73,12 +73,14 @@ async fn a_file_keeps_its_id_through_renames_and_every_way_to_save() {
             "+d.part -d d.part>d",
             "+.d.aB3xYz .d.aB3xYz>d",
             "d>d.tmp d.tmp>d",
+            "d>d~ +d -d~",
+            "d>d~ -d~ +d",
+            "d>d~ +d",
+            "d>d~ +d",
         ];
         match has_versioning {
             true => enable_versioning(&ada).await,
-            false => {
-                ways.extend(["d>d~ +d -d~", "d>d~ -d~ +d", "d>d~ +d", "d>d~ +d", "+.d.aB3xYz -d .d.aB3xYz>d"])
-            }
+            false => ways.push("+.d.aB3xYz -d .d.aB3xYz>d"),
         }
         for steps in ["+doc doc>d"].into_iter().chain(ways) {
             play(&ada, steps, 6).await;
@@ -112,6 +114,8 @@ async fn no_two_files_get_one_id_from_their_renames() {
     for (steps, has_versioning) in [
         ("doc>d.tmp d.tmp>other +doc", false),
         ("doc>doc~ +doc doc~>other", false),
+        ("doc>doc~ +doc doc~>other", true),
+        ("doc>d.tmp d.tmp>other +doc", true),
         ("doc>other +n.tmp n.tmp>doc", false),
         ("doc>other +n.tmp n.tmp>doc", true),
         ("doc>o.tmp +n.tmp n.tmp>doc o.tmp>other", true),

@@ -169,6 +169,29 @@ async fn a_share_returns_from_a_backup_file_only_to_content_of_the_person_who_ha
 }
 
 #[actix_rt::test]
+async fn with_versioning_a_share_outlasts_a_save_but_passes_to_no_other_file() {
+    for (steps, status) in [
+        ("+n.tmp d>o.tmp n.tmp>d -o.tmp", 200),
+        ("+n.tmp d>o.tmp n.tmp>d -o.tmp +n.tmp d>o.tmp n.tmp>d -o.tmp", 200),
+        ("+n.tmp d>d~ n.tmp>d -d~", 200),
+        ("d>o.tmp +d -o.tmp", 200),
+        ("d>o.tmp *d -o.tmp", 403),
+        ("d>o.tmp *d +d -o.tmp", 403),
+        ("+other d>o.tmp other>d -o.tmp", 403),
+        ("d>o.tmp +d -d +d -o.tmp", 403),
+        ("d>o.tmp +d +o.tmp -o.tmp", 403),
+    ] {
+        let server = Server::new();
+        let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+        enable_versioning(&ada).await;
+        play(&ada, "+d", 1).await;
+        ada.call("PUT", "shares", json!({ "key": "d", "name": "bob", "access": "read" })).await;
+        play(&ada, steps, 2).await;
+        assert_eq!(bob.s3("GET", (&ada.home, "d"), "").await.0, status, "{steps}");
+    }
+}
+
+#[actix_rt::test]
 async fn a_share_that_a_rename_brings_into_a_running_restore_ends() {
     let server = Server::new();
     let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);

@@ -277,12 +277,16 @@ impl<'a> KeyChange<'a> {
         }
         let (loses_object, mut saved) = (transition.loses_object(), None);
         let is_deletion = loses_object && matches!(self.cause, Cause::Request(_)) && !self.cause.is_rename();
+        let mut olds = transition.removed.iter().chain(transition.kept.iter().map(|kept| &kept.old));
         if is_deletion
-            && self.keeps_files()
+            && folder_marks::has_marks(key.bucket())
             && may_be_backup(key.key.as_str())
-            && let Some(backup) = transition.removed.first()
+            && let Some(Object { record: backup, .. }) = olds.find(|old| old.row == key.current())
         {
-            saved = Box::pin(store.trash().finish_save(self.rows(), (key, &backup.record))).await?;
+            saved = match self.keeps_files() {
+                true => Box::pin(store.trash().finish_save(self.rows(), (key, backup))).await?,
+                false => Box::pin(self.finish_versioned_save(backup)).await?,
+            };
         }
         if !(loses_object && key.versioning == Versioning::Never) {
             store.outbox().schedule_lifecycle_task(self.rows(), key)?;

@@ -12,6 +12,8 @@ use super::Cause;
 use super::KeyChange;
 use super::Provenance;
 use crate::base::Timestamp;
+use crate::meta::Expect;
+use crate::meta::keys;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::store::Error;
@@ -24,6 +26,7 @@ use crate::store::sharing::is_folder;
 use crate::store::trash::key_history::SAVE_TIME;
 use crate::store::trash::key_history::is_save;
 use crate::store::trash::key_history::is_temporary;
+use crate::store::trash::saves::SavedFile;
 use crate::store::trash::saves::is_beside;
 use crate::store::trash::saves::may_be_backup;
 
@@ -54,6 +57,9 @@ impl KeyChange<'_> {
         self.attempt.follows_other_author = from.is_some() && AuthorRole::Writer.read(new) != self.author();
         // An earlier attempt may have given a client's new version an id.
         let own = FileId::stored_in(new).filter(|_| !self.writes_new_content());
+        // An earlier attempt has replaced the id of a backup file already.
+        let saved = own.or_else(|| FileId::saved_in(new)).filter(|_| is_backup);
+        FileId::store_saved(saved, &mut new.body.user_metadata);
         let id = match latest {
             _ if is_backup => None,
             Some(replaced) if !replaced.head.is_delete_marker => FileId::stored_in(replaced),
@@ -77,6 +83,7 @@ impl KeyChange<'_> {
         let hidden = hidden.filter(|it| !it.record.head.is_delete_marker && !self.attempt.moves_id);
         if let Some(hidden) = hidden.filter(|_| has_marks(self.key.bucket()) && !is_folder(key)) {
             FileId::store(Some(FileId::of(bucket, key, &hidden.record)), &mut marker.body.user_metadata);
+            AuthorRole::Saver.write(marker, self.attempt.backup_key.as_ref().and(self.author()).as_ref());
         }
     }
 
@@ -119,7 +126,34 @@ impl KeyChange<'_> {
     /// The same with versioning. Only the lack of an id then shows that a renamed file was a temporary one.
     fn hidden_by_save(&self, marker: &records::Object) -> Option<FileId> {
         let is_recent = self.store.now().distance(marker.head.modified) <= SAVE_TIME;
-        FileId::stored_in(marker).filter(|_| is_recent && self.cause.is_rename())
+        let is_saver = AuthorRole::Saver.read(marker).is_some_and(|saver| Some(saver) == self.author());
+        let is_save = self.cause.is_rename() || is_saver && self.writes_new_content();
+        FileId::stored_in(marker).filter(|_| is_recent && is_save)
+    }
+
+    /// Returns the file that gets its links and shares back if this change deletes its backup file, with versioning. One person must
+    /// have made all steps of the save.
+    pub(super) async fn finish_versioned_save(
+        &mut self,
+        backup: &records::Object,
+    ) -> Result<Option<SavedFile>, Error> {
+        let (store, bucket, author) = (self.store, self.key.bucket, self.author());
+        if author.is_none() || AuthorRole::Saver.read(backup) != author {
+            return Ok(None);
+        }
+        let moves = store.sharing().get(bucket, self.key.key.as_str()).await?.moves;
+        let last = moves.into_iter().max_by_key(|last| last.at);
+        let Some(last) = last.filter(|last| store.now().distance(last.at) <= SAVE_TIME) else {
+            return Ok(None);
+        };
+        let is_new_content = |Object { record, .. }: &Object| {
+            FileId::saved_in(backup) == Some(FileId::of(bucket, &last.from, record))
+                && AuthorRole::Writer.read(record) == author
+        };
+        let file = store.objects().read_row(keys::current(bucket, &last.from)).await?;
+        let Some(file) = file.filter(is_new_content) else { return Ok(None) };
+        self.rows().expect(Expect::Revision(file.row, file.revision));
+        Ok(Some(SavedFile { key: last.from, has_content: false }))
     }
 
     /// Returns whether a client writes the version, and neither a rename nor a task brings it.
