@@ -86,14 +86,16 @@ impl Holds<'_> {
     }
 
     /// Places the hold for a jump. The correction of a fast clock ends its hold. That of a slow one is a jump of its own, because
-    /// what was written meanwhile seems old from then on. A hold that a fast clock skips is in force again after the correction.
+    /// what was written meanwhile seems old from then on. A hold that a fast clock skips is in force again after the correction,
+    /// unless an operator had released it.
     pub(super) async fn note_jump(self, from: Timestamp, to: Timestamp) -> Result<(), Error> {
         let jump = to.as_secs() as i64 - from.as_secs() as i64;
         self.change(|holds| {
-            let mut earlier = Vec::new();
+            let (mut earlier, mut is_released) = (Vec::new(), false);
             holds.retain(|hold| match hold.cause {
                 HoldCause::ClockJump { seconds, until } => {
                     earlier.push((seconds, until));
+                    is_released = hold.jobs.is_empty();
                     false
                 }
                 _ => true,
@@ -103,7 +105,7 @@ impl Holds<'_> {
             let jumps = match last {
                 Some((ahead, until)) if until > from && ahead > 0 && jump < 0 => [skipped, new(ahead + jump)],
                 Some((seconds, until)) if until > to && seconds.abs() > jump.abs() => [skipped, last],
-                _ => [last.filter(|(_, until)| from < *until && *until <= to), new(jump)],
+                _ => [last.filter(|(_, until)| !is_released && from < *until && *until <= to), new(jump)],
             };
             for (seconds, until) in jumps.into_iter().flatten() {
                 if seconds.unsigned_abs() >= JUMP_MIN.as_secs() {

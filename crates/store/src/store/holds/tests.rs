@@ -105,6 +105,20 @@ async fn a_stop_neither_renews_a_hold_nor_hides_the_correction_of_a_fast_clock()
 }
 
 #[tokio::test]
+async fn a_released_hold_does_not_return_with_the_correction_of_a_fast_clock() {
+    let fixture = started_after(400 * 24).await;
+    let (holds, now) = (fixture.store.holds(), fixture.store.now());
+    holds.check_clock().await.unwrap();
+    for job in EXPIRING_JOBS {
+        holds.release(job).await.unwrap();
+    }
+    holds.note_jump(now, now.plus(100 * HOUR)).await.unwrap();
+    assert!(holds.is_held("trash").await.unwrap());
+    holds.note_jump(now.plus(100 * HOUR), now).await.unwrap();
+    assert!(!holds.is_held("trash").await.unwrap());
+}
+
+#[tokio::test]
 async fn a_jump_that_two_servers_notice_has_one_length() {
     let Some(clock) = TestClock::take() else { return };
     let fixture = Fixture::new(1, 1);
