@@ -61,6 +61,14 @@ fn replaces(kind: TrashKind, object: &records::Object, other: &TrashEntry, is_ex
     }
 }
 
+/// Returns whether an entry with content has the metadata that a provisional entry of a change keeps. A standby sees only such a
+/// change if the version was removed, and has returned with other metadata, between two batches.
+fn explains(kind: TrashKind, object: &records::Object, other: &TrashEntry) -> bool {
+    kind.has_content()
+        && !other.name.id.has(TrashFlags::COMPARED)
+        && replaces(TrashKind::Changed, object, other, true)
+}
+
 impl EntryCopier<'_> {
     /// Makes an entry equal to that of the primary. `rows` are the entry and the row with its expiry date.
     pub(in crate::recovery) async fn make_equal(
@@ -94,8 +102,16 @@ impl EntryCopier<'_> {
             }
             transaction.expect(Expect::Absent(name.entry()));
             let mut blobs = BTreeSet::new();
-            let twins = self.twins(name, object, name.id.at).await?;
-            let object = match twins.iter().find(|twin| twin.name.id.is_provisional()) {
+            let mut own = self.entries_since(name, name.id.at).await?;
+            own.retain(|other| other.name.id.is_provisional());
+            let is_explained = |other: &&TrashEntry| !self.keeps && explains(name.id.kind, object, other);
+            if let Some(change) = own.iter().find(is_explained) {
+                self.store.trash().delete_entry(&mut transaction, change).await?;
+            }
+            let is_twin = |other: &&TrashEntry| {
+                other.name != *name && replaces(name.id.kind, object, other, self.keeps)
+            };
+            let object = match own.iter().find(is_twin) {
                 Some(twin) => self.take_over(&mut transaction, twin, name, object).await?,
                 None if !self.store.parts.has_room_for_rows() => return Err(Error::NoSpace),
                 None => {
