@@ -390,6 +390,22 @@ fn a_user_is_revoked_while_the_disks_are_full() {
 
 #[test]
 #[cfg(feature = "failpoints")]
+fn a_copy_or_move_that_full_disks_refuse_leaves_no_task() {
+    let Some(clock) = TestClock::take() else { return };
+    let (time, features) = (Time::new(clock), BTreeSet::from([Feature::Drive]));
+    let mut world = World::start(&time, &features).unwrap();
+    assert!(world.play(&Step::CreateBucket(0, settings(BucketKind::Plain))).unwrap());
+    let bucket = world.model.buckets[0].as_ref().unwrap().name.clone();
+    assert_eq!(put(&world.sites[0].client(), &format!("/{bucket}/a"), PIECE, &[]).status, 200);
+    for (method, to) in [("COPY", "b"), ("MOVE", "c")] {
+        assert!(world.fill_volumes(0));
+        // The client makes room after 507, and repeats the request.
+        assert_eq!(world.webdav(method, &bucket, "a", Some(to), b"").status, 201, "{method}");
+    }
+}
+
+#[test]
+#[cfg(feature = "failpoints")]
 fn access_is_narrowed_while_the_disks_are_full() {
     let Some(clock) = TestClock::take() else { return };
     let (time, features) = (Time::new(clock), BTreeSet::new());

@@ -202,6 +202,10 @@ impl FileTasks<'_> {
     /// Stores a task that has been authorized.
     pub async fn add(self, row: RowKey, task: &FileTask) -> Result<(), Error> {
         self.store.role().check_primary().await?;
+        // Such a task could only wait, and enough of them would keep their sender from deleting files.
+        if matches!(task.kind, FileTaskKind::Copy | FileTaskKind::Move) {
+            self.store.check_room()?;
+        }
         // A new folder must not get the links of an earlier one with its name.
         for item in task.items.iter().filter(|item| item.to.ends_with('/')) {
             self.store.sharing().follow_folder(task.target.1, &item.to, None).await?;
