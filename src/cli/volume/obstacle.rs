@@ -33,7 +33,8 @@ impl RepairObstacle {
         let is_unavailable =
             |volume: &&Volume| volume.state == "active" && !matches!(&*volume.health, "healthy" | "suspect");
         let paths: Vec<String> = volumes.iter().filter(is_unavailable).map(|it| it.path.clone()).collect();
-        (redundancy.queued > 0 && !paths.is_empty()).then_some(Self::Unavailable(paths))
+        let has_work = redundancy.queued > 0 || volumes.iter().any(|volume| volume.state == "draining");
+        (has_work && !paths.is_empty()).then_some(Self::Unavailable(paths))
     }
 
     /// Returns the obstacle of a drain, if the reasons of the status have one.

@@ -63,6 +63,8 @@ pub struct RebalanceJob {
     damage_work: Option<Duration>,
     /// True if the last pass could not move all copies.
     has_unmoved: bool,
+    /// `true` if the last census found files on a draining volume while blobs waited for repair, which comes before their move.
+    awaits_repair: bool,
     /// Number of passes in a row that have moved nothing, and have left files behind.
     fruitless_passes: u32,
 }
@@ -104,6 +106,7 @@ impl RebalanceJob {
             census_started: timer::now(),
             damage_work: None,
             has_unmoved: false,
+            awaits_repair: false,
             fruitless_passes: 0,
         }
     }
@@ -115,7 +118,9 @@ impl RebalanceJob {
         }
         let is_resting = matches!(self.phase, Phase::Resting);
         let is_for_damage = is_resting && self.takes_damage();
-        if is_for_damage || is_resting && self.store.maintenance().take_census_request() {
+        if is_for_damage
+            || is_resting && (self.store.maintenance().take_census_request() || self.can_drain_on().await?)
+        {
             self.last_placement = None;
         }
         if self.is_outdated() || (is_resting && self.is_due(control)) {
@@ -156,6 +161,12 @@ impl RebalanceJob {
         timer::since(self.census_started) >= rest && self.store.maintenance().take_new_damage()
     }
 
+    /// Returns whether the repair that a drain has waited for has ended.
+    async fn can_drain_on(&self) -> Result<bool, Error> {
+        let is_rested = timer::since(self.census_started) >= RETURN_CENSUS_INTERVAL;
+        Ok(self.awaits_repair && is_rested && self.store.maintenance().repairs(None, 1).await?.is_empty())
+    }
+
     fn is_due(&self, control: &JobControl) -> bool {
         let rest = if self.has_unmoved { RETRY_AFTER } else { CENSUS_INTERVAL };
         control.last_finished().is_none_or(|at| self.clock.now().distance(at) >= rest)
@@ -181,7 +192,8 @@ impl RebalanceJob {
         }
         let census = self.store.maintenance().publish_census(*census);
         self.last_placement = Some(census.placement().clone());
-        self.has_unmoved = false;
+        self.has_unmoved = !self.store.maintenance().undrained_volumes().is_empty();
+        self.awaits_repair = self.has_unmoved && census.has_queued();
         if census.enqueued() > 0 {
             tracing::info!(
                 blobs = census.enqueued(),
@@ -235,7 +247,7 @@ impl RebalanceJob {
         };
         if waiting.is_empty() {
             if *shard == SHARDS {
-                self.has_unmoved = *unmoved > 0;
+                self.has_unmoved |= *unmoved > 0;
                 let (moved, unmoved, hindrance) = (*moved, *unmoved, *hindrance);
                 tracing::info!(
                     moved,

@@ -430,6 +430,28 @@ async fn volumes_are_added_drained_and_removed_without_data_loss() {
 }
 
 #[tokio::test]
+async fn a_drain_goes_on_after_the_repair_of_a_blob_whose_last_copy_it_has() {
+    let Some(clock) = TestClock::take() else { return };
+    let fixture = Fixture::new(3, 2);
+    let bucket = fixture.bucket("bucket").await;
+    fixture.put(&bucket, "key", &body(1, LARGE)).await;
+    let [(kept, _), (_, lost)] = &fixture.files()[..] else { panic!("two copies") };
+    unlink(lost);
+    let drained = fixture.volumes[*kept].id();
+    fixture.store.volumes().drain(drained, false).await.unwrap();
+    let control = JobControl::new("rebalance", 0, Arc::default(), Arc::new(SystemClock));
+    let mut rebalance = RebalanceJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock));
+    let has_files = || fixture.store.maintenance().undrained_volumes() == [drained];
+    steps_until_idle(&mut rebalance, &control).await;
+    assert!(has_files());
+    until_idle(&mut RepairJob::new(Arc::clone(&fixture.store))).await;
+    clock.advance(Duration::from_secs(10));
+    steps_until_idle(&mut rebalance, &control).await;
+    assert!(!has_files());
+    fixture.store.volumes().remove(drained, false).await.unwrap();
+}
+
+#[tokio::test]
 async fn a_destroyed_volume_is_replaced_while_clients_read_and_write() {
     let fixture = Fixture::new(3, 3);
     let bucket = fixture.bucket("bucket").await;

@@ -84,10 +84,15 @@ impl AdminState {
         let redundancy = self.backend.redundancy().await?;
         let jobs = self.backend.jobs()?;
         let lacks_voters = health::lacks_voters(&volumes, self.backend.metadata_replicas_max());
+        let undrained =
+            self.store.upgrade().map(|store| store.maintenance().undrained_volumes()).unwrap_or_default();
         for volume in &mut volumes {
-            let change = volume.id.parse().ok().and_then(|id: VolumeId| changes.get(&id));
+            let id: Option<VolumeId> = volume.id.parse().ok();
+            let change = id.and_then(|id| changes.get(&id));
+            let has_files = id.is_some_and(|id| undrained.contains(&id));
             volume.progress = health::replica_progress(volume, change, &jobs, lacks_voters)
-                .or_else(|| health::progress(volume, change, &jobs, &redundancy));
+                .or_else(|| health::progress(volume, change, &jobs, &redundancy))
+                .map(|progress| health::until_emptied(progress, has_files, &jobs));
         }
         Ok(volumes)
     }

@@ -285,6 +285,17 @@ pub(super) fn progress(
     }
 }
 
+/// Keeps a drain unfinished while its volume has files that are needed. Those of a blob with too few copies do not count as
+/// misplaced, and leave only after its repair.
+pub(super) fn until_emptied(progress: Progress, has_files: bool, jobs: &[Job]) -> Progress {
+    match jobs.iter().find(|job| job.name == "repair") {
+        Some(repair) if has_files && progress.done && progress.job == "rebalance" => {
+            job_progress(repair, false)
+        }
+        _ => progress,
+    }
+}
+
 /// Returns the progress of the job `metadata`, if `volume` has replaced another one and too few replicas vote. It precedes
 /// [`progress`], because the repair can wait for other disks without end.
 pub(super) fn replica_progress(

@@ -220,6 +220,18 @@ fn a_replacement_waits_until_enough_replicas_vote() {
 }
 
 #[test]
+fn a_drain_waits_for_the_repair_while_its_volume_has_files() {
+    let jobs = [ran("rebalance", "idle", "2026-01-01", "2026-01-02"), job("repair")];
+    let draining = Volume { state: "draining".to_owned(), metadata: None, ..volume(1, "/a") };
+    let of = |has_files| {
+        let progress =
+            until_emptied(progress(&draining, None, &jobs, &redundancy()).unwrap(), has_files, &jobs);
+        (progress.job, progress.done)
+    };
+    assert_eq!([of(false), of(true)], [("rebalance".to_owned(), true), ("repair".to_owned(), false)]);
+}
+
+#[test]
 fn only_changed_volumes_have_progress() {
     let jobs = [ran("rebalance", "idle", "2026-01-01", "2026-01-02")];
     assert_eq!(progress(&volume(1, "/a"), None, &jobs, &redundancy()), None);
