@@ -176,6 +176,7 @@ async fn with_versioning_a_share_outlasts_a_save_but_passes_to_no_other_file() {
         ("+n.tmp d>d~ n.tmp>d -d~", 200),
         ("d>o.tmp +d -o.tmp", 200),
         ("d>o.tmp *d -o.tmp", 403),
+        ("*x.tmp d>o.tmp x.tmp>d -o.tmp", 403),
         ("d>o.tmp *d +d -o.tmp", 403),
         ("+other d>o.tmp other>d -o.tmp", 403),
         ("d>o.tmp +d -d +d -o.tmp", 403),

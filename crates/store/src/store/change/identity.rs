@@ -38,6 +38,14 @@ impl KeyChange<'_> {
             && !(self.attempt.is_by_server || new.head.is_delete_marker || is_folder(self.key.key.as_str()))
     }
 
+    /// Notes the source of a rename with versioning, whose new version names neither it nor its writer.
+    pub(in crate::store) fn note_source(&mut self, from: &str, source: &records::Object) {
+        let (key, age) = (self.key.key.as_str(), self.store.now().distance(source.head.modified));
+        self.attempt.renames_own_temporary = is_beside(key, from)
+            && is_save(from, key, age)
+            && AuthorRole::Writer.read(source) == self.author();
+    }
+
     /// Gives the version that follows `latest` its id.
     pub(super) async fn assign_id(
         &mut self,
@@ -127,7 +135,7 @@ impl KeyChange<'_> {
     fn hidden_by_save(&self, marker: &records::Object) -> Option<FileId> {
         let is_recent = self.store.now().distance(marker.head.modified) <= SAVE_TIME;
         let is_saver = AuthorRole::Saver.read(marker).is_some_and(|saver| Some(saver) == self.author());
-        let is_save = self.cause.is_rename() || is_saver && self.writes_new_content();
+        let is_save = self.attempt.renames_own_temporary || is_saver && self.writes_new_content();
         FileId::stored_in(marker).filter(|_| is_recent && is_save)
     }
 

@@ -89,6 +89,8 @@ struct ChangeAttempt {
     save: Option<Box<PendingSave>>,
     /// `true` if another person has made an earlier step of what looks like a save. No link or share returns then.
     follows_other_author: bool,
+    /// `true` if, with versioning, its author renames a temporary file of their own that is beside the new key.
+    renames_own_temporary: bool,
     /// `true` if it renames a file, which takes its id along.
     moves_id: bool,
     /// `true` if a rule of the bucket or a restore to a time makes the change. Its entries in the trash say so.

@@ -93,6 +93,7 @@ impl<'a> ObjectIndex<'a> {
             if change.key.versioning != Versioning::Never {
                 // The previous version of the new key becomes noncurrent at this date.
                 (pending.object.head.modified, provenance) = (self.store.clock.now(), Provenance::Dated);
+                change.note_source(keys.0, &source.record);
             }
             change.write(pending, provenance, &check).await?;
             let old_key = change.key.with_key(from);
