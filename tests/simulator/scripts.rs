@@ -402,6 +402,10 @@ fn a_copy_or_move_that_full_disks_refuse_leaves_no_task() {
         // The client makes room after 507, and repeats the request.
         assert_eq!(world.webdav(method, &bucket, "a", Some(to), b"").status, 201, "{method}");
     }
+    assert_eq!(put(&world.sites[0].client(), &format!("/{bucket}/folder/a"), PIECE, &[]).status, 200);
+    assert!(world.fill_volumes(0));
+    // The repetition finds the destination, so the first request has not deleted it.
+    assert_eq!(world.webdav("COPY", &bucket, "b", Some("folder"), b"").status, 204);
 }
 
 #[test]

@@ -199,12 +199,16 @@ impl FileTasks<'_> {
         Ok(())
     }
 
+    /// Refuses a copy or move on full disks. Its task could only wait, and enough of them would keep their sender from deleting files.
+    pub fn check_room(self) -> Result<(), Error> {
+        self.store.check_room()
+    }
+
     /// Stores a task that has been authorized.
     pub async fn add(self, row: RowKey, task: &FileTask) -> Result<(), Error> {
         self.store.role().check_primary().await?;
-        // Such a task could only wait, and enough of them would keep their sender from deleting files.
         if matches!(task.kind, FileTaskKind::Copy | FileTaskKind::Move) {
-            self.store.check_room()?;
+            self.check_room()?;
         }
         // A new folder must not get the links of an earlier one with its name.
         for item in task.items.iter().filter(|item| item.to.ends_with('/')) {

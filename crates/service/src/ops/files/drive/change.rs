@@ -197,6 +197,7 @@ impl Drive<'_> {
             self.files.store().file_tasks().verify_sources(task).await?;
         }
         if let Some(deletion) = deletion {
+            self.files.store().file_tasks().check_room()?;
             self.finish(deletion).await?;
             self.end_locks(&to.bucket, to.path).await?;
         }
