@@ -50,7 +50,9 @@ pub(super) fn until_done(
         let mut obstacle = None;
         if progress.job == "repair" {
             let status: Status = remote.get("/admin/v1/status")?;
-            obstacle = RepairObstacle::of(&status.volumes, &status.redundancy);
+            let is_drain = labelled.volume.state == "draining";
+            obstacle = RepairObstacle::of(&status.volumes, &status.redundancy)
+                .or_else(|| RepairObstacle::of_drain(status.reasons).filter(|_| is_drain));
             if watch.has_tried_all(&status.jobs) && obstacle.is_some() && labelled.volume.state == "active" {
                 display.end();
                 return Ok((labelled, obstacle));

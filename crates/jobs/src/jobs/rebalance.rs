@@ -21,6 +21,7 @@ use crate::base::BlobId;
 use crate::meta::records::BlobLocation;
 use crate::store::Census;
 use crate::store::Error;
+use crate::store::MembershipError;
 use crate::store::Placement;
 use crate::store::RepairOutcome;
 use crate::store::Store;
@@ -47,6 +48,9 @@ const RETURN_CENSUS_INTERVAL: Duration = Duration::from_secs(10);
 /// A census that damage has caused is followed by the next such census only after this many times its working time.
 const DAMAGE_REST_FACTOR: u32 = 20;
 
+/// The same for a census that a drain waits for.
+const DRAIN_REST_FACTOR: u32 = 4;
+
 /// Time until the job tries again to move copies that it could not move.
 const RETRY_AFTER: Duration = Duration::from_secs(600);
 
@@ -59,12 +63,14 @@ pub struct RebalanceJob {
     last_placement: Option<Placement>,
     /// Start time of the last census.
     census_started: Instant,
-    /// Working time of the running or the last census, without pauses, if damage has caused it.
-    damage_work: Option<Duration>,
+    /// Working time of the running or the last census, without pauses.
+    work: Duration,
+    /// `true` if damage has caused that census.
+    is_for_damage: bool,
     /// True if the last pass could not move all copies.
     has_unmoved: bool,
-    /// `true` if the last census found files on a draining volume while blobs waited for repair, which comes before their move.
-    awaits_repair: bool,
+    /// `true` if a draining volume has files that cannot be moved yet, because their upload or the repair of their blob comes first.
+    has_unmovable: bool,
     /// Number of passes in a row that have moved nothing, and have left files behind.
     fruitless_passes: u32,
 }
@@ -104,9 +110,10 @@ impl RebalanceJob {
             phase: Phase::Resting,
             last_placement: None,
             census_started: timer::now(),
-            damage_work: None,
+            work: Duration::ZERO,
+            is_for_damage: false,
             has_unmoved: false,
-            awaits_repair: false,
+            has_unmovable: false,
             fruitless_passes: 0,
         }
     }
@@ -119,14 +126,17 @@ impl RebalanceJob {
         let is_resting = matches!(self.phase, Phase::Resting);
         let is_for_damage = is_resting && self.takes_damage();
         if is_for_damage
-            || is_resting && (self.store.maintenance().take_census_request() || self.can_drain_on().await?)
+            || is_resting
+                && (self.store.maintenance().take_census_request()
+                    || self.has_unmovable && self.has_rested(DRAIN_REST_FACTOR))
         {
             self.last_placement = None;
         }
         if self.is_outdated() || (is_resting && self.is_due(control)) {
             let total_items = u64::from(SHARDS);
             control.begin(Progress { total_items, ..Progress::default() });
-            (self.census_started, self.damage_work) = (timer::now(), is_for_damage.then_some(Duration::ZERO));
+            (self.census_started, self.work, self.is_for_damage) =
+                (timer::now(), Duration::ZERO, is_for_damage);
             self.phase =
                 Phase::Counting { census: Box::new(self.store.maintenance().begin_census()), shard: 0 };
         }
@@ -157,14 +167,13 @@ impl RebalanceJob {
 
     /// Returns whether reads have found damage, and the last census is old enough for another one.
     fn takes_damage(&self) -> bool {
-        let rest = RETURN_CENSUS_INTERVAL.max(self.damage_work.unwrap_or_default() * DAMAGE_REST_FACTOR);
-        timer::since(self.census_started) >= rest && self.store.maintenance().take_new_damage()
+        self.has_rested(if self.is_for_damage { DAMAGE_REST_FACTOR } else { 0 })
+            && self.store.maintenance().take_new_damage()
     }
 
-    /// Returns whether the repair that a drain has waited for has ended.
-    async fn can_drain_on(&self) -> Result<bool, Error> {
-        let is_rested = timer::since(self.census_started) >= RETURN_CENSUS_INTERVAL;
-        Ok(self.awaits_repair && is_rested && self.store.maintenance().repairs(None, 1).await?.is_empty())
+    /// Returns whether the last census began at least this many times its working time ago.
+    fn has_rested(&self, factor: u32) -> bool {
+        timer::since(self.census_started) >= RETURN_CENSUS_INTERVAL.max(self.work * factor)
     }
 
     fn is_due(&self, control: &JobControl) -> bool {
@@ -182,7 +191,7 @@ impl RebalanceJob {
             // If this fails, the phase is `Resting` and the census starts again.
             let begun = timer::now();
             self.store.maintenance().census_shard(&mut census, shard as u8).await?;
-            self.damage_work = self.damage_work.map(|work| work + timer::since(begun));
+            self.work += timer::since(begun);
             self.store.maintenance().report_first_counts(&census);
             control.advance(0, 1);
             // There is no rate limit here: missing copies must be found soon, and the step only lists one
@@ -190,10 +199,10 @@ impl RebalanceJob {
             self.phase = Phase::Counting { census, shard: shard + 1 };
             return Ok(Step::Busy);
         }
+        let drains = self.store.volumes().examine_drains().await;
         let census = self.store.maintenance().publish_census(*census);
         self.last_placement = Some(census.placement().clone());
-        self.has_unmoved = !self.store.maintenance().undrained_volumes().is_empty();
-        self.awaits_repair = self.has_unmoved && census.has_queued();
+        (self.has_unmoved, self.has_unmovable) = (false, !drains.is_empty() && census.misplaced() == 0);
         if census.enqueued() > 0 {
             tracing::info!(
                 blobs = census.enqueued(),
@@ -203,7 +212,8 @@ impl RebalanceJob {
         let mut next = Box::new(self.store.maintenance().begin_census());
         let total_items = census.misplaced() + next.balance_after(&census);
         if total_items == 0 {
-            self.note_drain(None, control);
+            let is_unreadable = drains.iter().any(|reason| matches!(reason, MembershipError::Store(_)));
+            self.note_drain(is_unreadable.then_some(DrainHindrance::Unmovable), control);
             return Ok(Step::Idle);
         }
         tracing::info!(
@@ -235,7 +245,10 @@ impl RebalanceJob {
                 Some(DrainHindrance::Undeletable) => {
                     ("deleted", "check its permissions and whether it is read-only")
                 }
-                _ => ("moved", "check that they are readable, and that the other volumes can be written"),
+                _ => (
+                    "moved",
+                    "check that the server's user can read them, and that the other volumes can be written",
+                ),
             };
             format!("files cannot be {action} from {path}, which is being drained; {advice}")
         }));
@@ -247,7 +260,7 @@ impl RebalanceJob {
         };
         if waiting.is_empty() {
             if *shard == SHARDS {
-                self.has_unmoved |= *unmoved > 0;
+                self.has_unmoved = *unmoved > 0;
                 let (moved, unmoved, hindrance) = (*moved, *unmoved, *hindrance);
                 tracing::info!(
                     moved,

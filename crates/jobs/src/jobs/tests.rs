@@ -430,25 +430,28 @@ async fn volumes_are_added_drained_and_removed_without_data_loss() {
 }
 
 #[tokio::test]
-async fn a_drain_goes_on_after_the_repair_of_a_blob_whose_last_copy_it_has() {
+async fn a_drain_goes_on_after_the_upload_or_the_repair_of_a_blob_on_its_volume() {
     let Some(clock) = TestClock::take() else { return };
-    let fixture = Fixture::new(3, 2);
-    let bucket = fixture.bucket("bucket").await;
-    fixture.put(&bucket, "key", &body(1, LARGE)).await;
-    let [(kept, _), (_, lost)] = &fixture.files()[..] else { panic!("two copies") };
-    unlink(lost);
-    let drained = fixture.volumes[*kept].id();
-    fixture.store.volumes().drain(drained, false).await.unwrap();
-    let control = JobControl::new("rebalance", 0, Arc::default(), Arc::new(SystemClock));
-    let mut rebalance = RebalanceJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock));
-    let has_files = || fixture.store.maintenance().undrained_volumes() == [drained];
-    steps_until_idle(&mut rebalance, &control).await;
-    assert!(has_files());
-    until_idle(&mut RepairJob::new(Arc::clone(&fixture.store))).await;
-    clock.advance(Duration::from_secs(10));
-    steps_until_idle(&mut rebalance, &control).await;
-    assert!(!has_files());
-    fixture.store.volumes().remove(drained, false).await.unwrap();
+    for is_uploading in [false, true] {
+        let fixture = Fixture::new(3, 2);
+        let (bucket, content) = (fixture.bucket("bucket").await, body(1, LARGE));
+        let upload = if is_uploading { Some(fixture.stage(&content).await) } else { None };
+        if !is_uploading {
+            fixture.put(&bucket, "key", &content).await;
+            unlink(&fixture.files()[1].1);
+        }
+        let (volumes, drained) = (fixture.store.volumes(), fixture.volumes[fixture.files()[0].0].id());
+        volumes.drain(drained, false).await.unwrap();
+        let control = JobControl::new("rebalance", 0, Arc::default(), Arc::new(SystemClock));
+        let mut rebalance = RebalanceJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock));
+        steps_until_idle(&mut rebalance, &control).await;
+        assert_eq!(volumes.undrained(), [drained]);
+        drop(upload);
+        until_idle(&mut RepairJob::new(Arc::clone(&fixture.store))).await;
+        clock.advance(Duration::from_secs(300));
+        steps_until_idle(&mut rebalance, &control).await;
+        assert!(volumes.undrained().is_empty(), "{is_uploading}");
+    }
 }
 
 #[tokio::test]

@@ -41,6 +41,7 @@ use super::role::RoleCache;
 use super::site::SiteIdentity;
 use super::transfer::incoming::IncomingContent;
 use super::trash::budgets::TrashVerdicts;
+use crate::base::VolumeId;
 use crate::resources::read_cache::ReadCache;
 use crate::resources::upload_buffers::UploadBuffers;
 use crate::sys::entropy::Entropy;
@@ -92,6 +93,8 @@ pub(super) struct Inspection {
     pub(super) needs_census: AtomicBool,
     /// `true` if a read has put another blob into the repair queue.
     pub(super) has_new_damage: Arc<AtomicBool>,
+    /// The draining volumes that could not be shown to be empty after the last census.
+    pub(super) undrained: RwLock<Vec<VolumeId>>,
     /// Blobs that the first census has found so far.
     pub(super) first_counts: RwLock<BlobCounts>,
     pub(super) pack_backlog: RwLock<PackBacklog>,

@@ -285,6 +285,32 @@ impl<'a> Volumes<'a> {
         if members.state(volume) != VolumeState::Draining {
             return Err(MembershipError::Active(volume));
         }
+        self.check_empty(volume).await
+    }
+
+    /// Finds the draining volumes that must not be taken away yet, and returns why for those that answer.
+    #[doc(hidden)]
+    pub async fn examine_drains(self) -> Vec<MembershipError> {
+        let (members, mut undrained, mut reasons) =
+            (self.store.local_volumes.members(), Vec::new(), Vec::new());
+        for slot in members.slots().iter().filter(|slot| members.state(slot.id()) == VolumeState::Draining) {
+            let answers = slot.answers();
+            let reason = if answers { self.check_empty(slot.id()).await.err() } else { None };
+            undrained.extend((!answers || reason.is_some()).then(|| slot.id()));
+            reasons.extend(reason);
+        }
+        *self.store.inspection.undrained.write() = undrained;
+        reasons
+    }
+
+    /// Returns the volumes that [`Self::examine_drains`] has found last.
+    #[doc(hidden)]
+    pub fn undrained(self) -> Vec<VolumeId> {
+        self.store.inspection.undrained.read().clone()
+    }
+
+    /// Checks that a volume has no file that an object or a running upload needs.
+    async fn check_empty(self, volume: VolumeId) -> Result<(), MembershipError> {
         let mut after = None;
         loop {
             let listed = self.store.local_volumes.list(volume, after, BATCH).await?;

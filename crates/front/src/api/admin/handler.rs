@@ -84,8 +84,7 @@ impl AdminState {
         let redundancy = self.backend.redundancy().await?;
         let jobs = self.backend.jobs()?;
         let lacks_voters = health::lacks_voters(&volumes, self.backend.metadata_replicas_max());
-        let undrained =
-            self.store.upgrade().map(|store| store.maintenance().undrained_volumes()).unwrap_or_default();
+        let undrained = self.store.upgrade().map(|store| store.volumes().undrained()).unwrap_or_default();
         for volume in &mut volumes {
             let id: Option<VolumeId> = volume.id.parse().ok();
             let change = id.and_then(|id| changes.get(&id));

@@ -126,8 +126,9 @@ pub(super) fn stalled_drain(
     jobs: &[Job],
     is_full: bool,
 ) -> Option<String> {
-    let path = &volumes.iter().find(|volume| volume.state == "draining")?.path;
-    if redundancy.misplaced_copies == 0 || is_recoding(jobs) {
+    let Volume { path, progress, .. } = volumes.iter().find(|volume| volume.state == "draining")?;
+    let awaits_repair = redundancy.queued > 0 && progress.as_ref().is_some_and(|it| it.job == "repair");
+    if redundancy.misplaced_copies == 0 && !(is_full && awaits_repair) || is_recoding(jobs) {
         return None;
     }
     let has_state = |name: &str, state: &str| jobs.iter().any(|job| job.name == name && job.state == state);
@@ -285,8 +286,8 @@ pub(super) fn progress(
     }
 }
 
-/// Keeps a drain unfinished while its volume has files that are needed. Those of a blob with too few copies do not count as
-/// misplaced, and leave only after its repair.
+/// Keeps a drain unfinished while its volume has files that are needed. Those of running uploads and of blobs with too few
+/// copies do not count as misplaced.
 pub(super) fn until_emptied(progress: Progress, has_files: bool, jobs: &[Job]) -> Progress {
     match jobs.iter().find(|job| job.name == "repair") {
         Some(repair) if has_files && progress.done && progress.job == "rebalance" => {

@@ -229,6 +229,11 @@ fn a_drain_waits_for_the_repair_while_its_volume_has_files() {
         (progress.job, progress.done)
     };
     assert_eq!([of(false), of(true)], [("rebalance".to_owned(), true), ("repair".to_owned(), false)]);
+    let waiting = [Volume { progress: Some(job_progress(&jobs[1], false)), ..draining.clone() }];
+    let is_stalled = |is_full| {
+        stalled_drain(&Redundancy { queued: 1, ..redundancy() }, &waiting, &jobs, is_full).is_some()
+    };
+    assert!(is_stalled(true) && !is_stalled(false));
 }
 
 #[test]

@@ -162,12 +162,6 @@ impl Census {
         self.enqueued
     }
 
-    /// Returns whether any blob was in the repair queue, or was added to it.
-    #[doc(hidden)]
-    pub const fn has_queued(&self) -> bool {
-        self.queued > 0
-    }
-
     /// Returns the placement at the start of the census.
     pub const fn placement(&self) -> &Placement {
         &self.placement
@@ -497,15 +491,6 @@ impl<'a> BlobMaintenance<'a> {
         let now = self.store.local_volumes.members();
         let counted = census.volumes.iter().find(|counted| counted.id == volume && counted.is_listed)?;
         Arc::ptr_eq(&census.placement.members, &now).then_some(counted.copies)
-    }
-
-    /// Returns the draining volumes on which the last census found files that are needed. A later change of the volumes does not
-    /// remove those.
-    #[doc(hidden)]
-    pub fn undrained_volumes(self) -> Vec<VolumeId> {
-        let (census, members) = (self.census(), self.store.local_volumes.members());
-        let used = census.iter().flat_map(|census| &census.volumes).filter(|volume| volume.copies > 0);
-        used.map(|volume| volume.id).filter(|id| members.state(*id) == VolumeState::Draining).collect()
     }
 }
 
