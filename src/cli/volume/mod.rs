@@ -214,6 +214,9 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
                 NOTHING,
             )?;
             let (labelled, _) = finish(&mut remote, volume, *waiting, is_json)?;
+            if labelled.volume.state == "active" {
+                bail!("the drain was cancelled, and the volume is in use again");
+            }
             let is_done = labelled.volume.progress.as_ref().is_some_and(|progress| progress.done);
             done(&labelled, drained(&labelled.volume.health, is_done))
         }
@@ -262,8 +265,8 @@ fn addition_warning(VolumeAddition { path, force, .. }: &VolumeAddition) -> Stri
 /// Says what to do with a replaced volume that still works.
 fn report_drain(Volume { id, path, .. }: &Volume) {
     say!(
-        "The old volume ({path}) is being drained. Keep its disk until it is empty: `holdall status` \
-         shows the progress. Then remove it with `holdall volume remove {}`.",
+        "The old volume ({path}) is being drained. Keep its disk until it is empty: `holdall volume drain {0}` \
+         waits for that. Then remove it with `holdall volume remove {0}`.",
         short(id)
     );
 }

@@ -53,7 +53,8 @@ impl fmt::Display for RepairObstacle {
             Self::Unreadable(blobs) => write!(
                 f,
                 "{} cannot be read. Bring absent volumes back before you replace more of them, and replaced ones with `holdall volume \
-                 add`; `holdall status` lists the objects. Delete those that are lost for good",
+                 add`; `holdall status` lists the objects. Check the permissions of the disks too, and only then \
+                 delete objects that are lost",
                 count(*blobs, "blob", "blobs")
             ),
             Self::Unavailable(paths) => write!(

@@ -46,25 +46,28 @@ pub(super) fn until_done(
     let (mut display, mut watch) = (ProgressDisplay::new(is_quiet), RepairWatch::default());
     let path = format!("/admin/v1/volumes/{}", labelled.volume.id);
     let (mut answered, mut stalls) = (timer::now(), HashMap::<String, Stall>::new());
+    let is_drain = labelled.volume.state == "draining";
     while let Some(progress) = labelled.volume.progress.as_ref().filter(|progress| !progress.done) {
         let mut obstacle = None;
-        if progress.job == "repair" {
+        if labelled.volume.state == "draining" {
+            obstacle = remote.get::<Status>("/admin/v1/status").ok().and_then(|status| {
+                let of_repair = RepairObstacle::of(&status.volumes, &status.redundancy);
+                of_repair
+                    .filter(|_| progress.job == "repair")
+                    .or_else(|| RepairObstacle::of_drain(status.reasons))
+            });
+        } else if is_drain {
+            break;
+        } else if progress.job == "repair" {
             let status: Status = remote.get("/admin/v1/status")?;
-            let is_drain = labelled.volume.state == "draining";
-            obstacle = RepairObstacle::of(&status.volumes, &status.redundancy)
-                .or_else(|| RepairObstacle::of_drain(status.reasons).filter(|_| is_drain));
-            if watch.has_tried_all(&status.jobs) && obstacle.is_some() && labelled.volume.state == "active" {
+            obstacle = RepairObstacle::of(&status.volumes, &status.redundancy);
+            if watch.has_tried_all(&status.jobs) && obstacle.is_some() {
                 display.end();
                 return Ok((labelled, obstacle));
             }
-        } else if progress.job == "metadata" && labelled.volume.state == "active" {
-            if watch.is_replica_stalled(&progress.state) {
-                display.end();
-                return Ok((labelled, Some(RepairObstacle::MissingReplica)));
-            }
-        } else if labelled.volume.state == "draining" {
-            let status = remote.get::<Status>("/admin/v1/status");
-            obstacle = status.ok().and_then(|status| RepairObstacle::of_drain(status.reasons));
+        } else if progress.job == "metadata" && watch.is_replica_stalled(&progress.state) {
+            display.end();
+            return Ok((labelled, Some(RepairObstacle::MissingReplica)));
         }
         display.show(progress, obstacle.as_ref());
         note_stall(remote, stalls.entry(progress.job.clone()).or_default(), progress, obstacle)?;

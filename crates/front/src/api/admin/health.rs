@@ -140,6 +140,8 @@ pub(super) fn stalled_drain(
     };
     let remedy = if is_full || has_state("recode", "failed") {
         "if the other volumes lack room, delete objects, add a volume".to_owned()
+    } else if is_resting && has_state("recode", "paused") {
+        "the job recode is paused; run `holdall job resume recode`".to_owned()
     } else {
         let other = volumes.iter().find(is_unwritable).filter(|_| is_resting)?;
         format!("{} cannot take them; repair or replace that volume", other.path)

@@ -109,6 +109,8 @@ fn a_drain_without_room_is_a_reason() {
     assert!(stalled_drain(&left, &draining, &[], true).unwrap().contains("`holdall volume undrain /mnt/a`"));
     assert!(stalled_drain(&left, &draining, &failed, false).is_some());
     assert_eq!(stalled_drain(&left, &draining, &[job("recode")], false), None);
+    let paused = [ran("recode", "paused", "1", "1"), ran("rebalance", "idle", "1", "1")];
+    assert!(stalled_drain(&left, &draining, &paused, false).unwrap().contains("resume recode"));
     assert_eq!(stalled_drain(&Redundancy { misplaced_copies: 0, ..left }, &draining, &failed, true), None);
 }
 

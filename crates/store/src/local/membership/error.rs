@@ -25,7 +25,7 @@ pub enum MembershipError {
     },
     /// The volume has copies that are still needed.
     #[error(
-        "{volume} still has copies that are needed, for example of {blob}; wait until `holdall status` shows that it is drained"
+        "{volume} still has copies that are needed, for example of {blob}; `holdall volume drain` waits until it is empty"
     )]
     Needed {
         /// Id of the volume.
