@@ -110,6 +110,27 @@ async fn a_file_that_gets_an_old_name_has_an_id_of_its_own() {
 }
 
 #[actix_rt::test]
+async fn with_versioning_a_move_or_save_that_the_quota_would_stop_halfway_does_not_begin() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    enable_versioning(&ada).await;
+    play(&ada, "+folder/a +folder/b", 10).await;
+    play(&ada, "+folder/doc", 300).await;
+    play(&ada, "+folder/n.tmp", 300).await;
+    for (from, to) in [("folder/doc", "folder/o.tmp"), ("folder", "other")] {
+        let destination = format!("/remote.php/dav/files/ada/{to}");
+        assert_eq!(
+            send(&server, "MOVE", from, ("destination", &destination), "").await.status,
+            507,
+            "{from}"
+        );
+    }
+    for key in ["folder/a", "folder/b", "folder/doc"] {
+        assert_eq!(ada.s3("GET", (&ada.home, key), "").await.0, 200, "{key}");
+    }
+}
+
+#[actix_rt::test]
 async fn no_two_files_get_one_id_from_their_renames() {
     for (steps, has_versioning) in [
         ("doc>d.tmp d.tmp>other +doc", false),

@@ -30,6 +30,7 @@ use crate::s3::date::iso;
 use crate::s3::date::parse_iso;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
+use crate::s3::versioning::Versioning;
 use crate::store::Object;
 use crate::store::file_keys;
 use crate::store::records::BucketObjectLock;
@@ -355,9 +356,12 @@ impl FileLayer<'_> {
             FileTaskKind::Restore => drop(self.store().trash().make_room(&target.row.record).await?),
             FileTaskKind::Delete => {}
         }
+        // With versioning, the files stay at their old keys too.
+        let keeps_old =
+            source.row.record.versioning().map_err(crate::store::Error::from)? == Versioning::Enabled;
         match task.kind {
             FileTaskKind::Delete => Ok(()),
-            FileTaskKind::Move if source.id() == target.id() => Ok(()),
+            FileTaskKind::Move if source.id() == target.id() && !keeps_old => Ok(()),
             _ => self.check_quota(target, total, bytes).await,
         }
     }

@@ -43,7 +43,19 @@ impl KeyChange<'_> {
         let (key, age) = (self.key.key.as_str(), self.store.now().distance(source.head.modified));
         self.attempt.renames_own_temporary = is_beside(key, from)
             && is_save(from, key, age)
-            && AuthorRole::Writer.read(source) == self.author();
+            && AuthorRole::Writer.read(source) == self.author()
+            && AuthorRole::Saver.read(source).is_none();
+        self.attempt.renames_backup_of = FileId::saved_in(source);
+    }
+
+    /// Returns whether a rename with versioning begins a save that the quota would refuse halfway. Each step adds a version, and
+    /// until the next one the file is missing.
+    pub(in crate::store) async fn strands_save(&self, size: u64) -> Result<bool, Error> {
+        if !has_marks(self.key.bucket()) || !may_be_backup(self.key.key.as_str()) {
+            return Ok(false);
+        }
+        let usage = self.store.buckets().usage(self.key.bucket).await?;
+        Ok(usage.quota.bytes.is_some_and(|limit| usage.bytes.max(0).unsigned_abs() + 2 * size > limit))
     }
 
     /// Gives the version that follows `latest` its id.
@@ -60,7 +72,9 @@ impl KeyChange<'_> {
             && may_be_backup(key)
             && from.is_none_or(|from| !is_temporary(from) && is_beside(from, key));
         self.attempt.backup_key = is_backup.then(|| key.to_owned());
-        AuthorRole::Saver.write(new, self.author().filter(|_| is_backup).as_ref());
+        // Such a rename also makes its author the writer, so the next one must be able to tell the file from an upload.
+        let is_set_aside = is_backup || self.cause.is_rename() && from.is_none() && is_temporary(key);
+        AuthorRole::Saver.write(new, self.author().filter(|_| is_set_aside).as_ref());
         self.attempt.moves_id = self.cause.is_rename() && !is_backup;
         self.attempt.follows_other_author = from.is_some() && AuthorRole::Writer.read(new) != self.author();
         // An earlier attempt may have given a client's new version an id.
@@ -136,7 +150,8 @@ impl KeyChange<'_> {
         let is_recent = self.store.now().distance(marker.head.modified) <= SAVE_TIME;
         let is_saver = AuthorRole::Saver.read(marker).is_some_and(|saver| Some(saver) == self.author());
         let is_save = self.attempt.renames_own_temporary || is_saver && self.writes_new_content();
-        FileId::stored_in(marker).filter(|_| is_recent && is_save)
+        FileId::stored_in(marker)
+            .filter(|id| is_recent && (is_save || self.attempt.renames_backup_of == Some(*id)))
     }
 
     /// Returns the file that gets its links and shares back if this change deletes its backup file, with versioning. One person must

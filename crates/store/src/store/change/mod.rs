@@ -27,6 +27,7 @@ use super::UpdateError;
 use super::audit::AuditedRemoval;
 use super::commit::CommitOutcome;
 use super::commit::StagedBlobs;
+use super::file_ids::FileId;
 use super::folder_marks;
 use super::objects::versioned_key::VersionedKey;
 use super::trash::saves::PendingSave;
@@ -89,8 +90,10 @@ struct ChangeAttempt {
     save: Option<Box<PendingSave>>,
     /// `true` if another person has made an earlier step of what looks like a save. No link or share returns then.
     follows_other_author: bool,
-    /// `true` if, with versioning, its author renames a temporary file of their own that is beside the new key.
+    /// `true` if, with versioning, its author renames a temporary file that they have uploaded beside the new key.
     renames_own_temporary: bool,
+    /// With versioning, the id of the file whose backup file it renames.
+    renames_backup_of: Option<FileId>,
     /// `true` if it renames a file, which takes its id along.
     moves_id: bool,
     /// `true` if a rule of the bucket or a restore to a time makes the change. Its entries in the trash say so.

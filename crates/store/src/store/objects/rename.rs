@@ -94,6 +94,9 @@ impl<'a> ObjectIndex<'a> {
                 // The previous version of the new key becomes noncurrent at this date.
                 (pending.object.head.modified, provenance) = (self.store.clock.now(), Provenance::Dated);
                 change.note_source(keys.0, &source.record);
+                if Box::pin(change.strands_save(source.record.head.size)).await? {
+                    return Err(UpdateError::OverQuota);
+                }
             }
             change.write(pending, provenance, &check).await?;
             let old_key = change.key.with_key(from);
