@@ -208,11 +208,8 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
         }
         Command::Drain { selector, force, waiting } => {
             let id = find(&mut remote, &selector.volume)?.id;
-            let volume = remote.change(
-                "POST",
-                &format!("/admin/v1/volumes/{id}/drain?{}", force_query(*force)),
-                NOTHING,
-            )?;
+            let path = format!("/admin/v1/volumes/{id}/drain?{}", force_query(*force));
+            let volume = remote.change("POST", &path, NOTHING)?;
             let (labelled, _) = finish(&mut remote, volume, *waiting, is_json)?;
             if labelled.volume.state == "active" {
                 bail!("the drain was cancelled, and the volume is in use again");

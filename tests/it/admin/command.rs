@@ -111,6 +111,19 @@ fn volumes_can_be_added_drained_and_removed() {
 }
 
 #[test]
+fn the_wait_for_a_cancelled_drain_fails() {
+    let process = Process::start(3, &["--replicas", "2"]);
+    let first = process.volume(0);
+    process.run_ok(&["job", "pause", "rebalance"]);
+    let mut drain = process.command(&["volume", "drain", argument(&first)]);
+    let waiting = std::thread::spawn(move || output_of(&mut drain));
+    wait_for("the drain", || process.run_ok(&["volume", "list"]).contains("draining"));
+    process.run_ok(&["volume", "undrain", argument(&first)]);
+    let ended = waiting.join().unwrap();
+    assert!(ended.code == 1 && ended.err.contains("was cancelled"), "{ended:?}");
+}
+
+#[test]
 fn a_drain_can_be_cancelled() {
     let process = Process::start(3, &["--replicas", "2"]);
     let first = process.volume(0);
