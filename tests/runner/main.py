@@ -7,6 +7,7 @@
 """
 
 import argparse
+import itertools
 import os
 import pathlib
 import signal
@@ -29,12 +30,22 @@ LOAD_PER_PROCESSOR = 1.5
 # Lines from the start and from the end of each failure that the summary repeats. The log has all of them.
 DETAIL_LINES = 25
 
+# Length of the line that names each failure again at the very end, which is all that some viewers of logs show.
+GIST_CHARACTERS = 800
+
 
 def shortened(detail: list[str]) -> list[str]:
     """Returns the start and the end of a long error. A backtrace can come before its message or after it."""
     if len(detail) > 2 * DETAIL_LINES:
         detail = [*detail[:DETAIL_LINES], "…", *detail[-DETAIL_LINES:]]
     return [line[:600] for line in detail]
+
+
+def gist(detail: list[str]) -> str:
+    """Returns the message of an error in one line: the lines after the first panic of a Rust test, or else the last lines."""
+    panic = next((index for index, line in enumerate(detail) if "panicked at" in line), None)
+    lines = detail[-2:] if panic is None else itertools.takewhile(lambda line: line != "stack backtrace:", detail[panic:panic + 4])
+    return " ".join(line.strip() for line in lines)[:GIST_CHARACTERS]
 
 
 def summarize(reports: Sequence[Report], logs: pathlib.Path, seconds: float) -> int:
@@ -52,6 +63,9 @@ def summarize(reports: Sequence[Report], logs: pathlib.Path, seconds: float) -> 
     for result in total:
         if result.verdict is Verdict.SKIPPED:
             print(f"skipped {result.name}: {' '.join(result.detail)}")
+    for result in total:
+        if result.verdict is Verdict.FAILED:
+            print(f"FAILED {result.name}: {gist(result.detail)}")
     print(results.counts(total), flush=True)
     return 1 if results.count(total, Verdict.FAILED) else 0
 

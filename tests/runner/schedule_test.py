@@ -55,6 +55,14 @@ class Runner(unittest.TestCase):
         self.assertEqual(lines[-1], "1 passed, 0 failed, 2 skipped")
         self.assertCountEqual(lines[-3:-1], ["skipped a: needs root", "skipped all of tool: needs helm"])
 
+    def test_failures_are_named_with_their_messages_after_the_skips(self):
+        panic = ["step"] * 100 + ["thread 'a' panicked at a.rs:1:1:", "wrong ETag", "stack backtrace:"] + ["frame"] * 100
+        report = ["FAILED  rust", *(f"  | {line}" for line in panic), "FAILED  python", "  | Traceback", "  | line 1", "  | KeyError: 7"]
+        (self.folder / "report").write_text("\n".join([*report, "0 passed, 2 failed, 0 skipped\n"]))
+        _, lines = self.run_steps(Step("failures", 'cat "$FOLDER/report"; exit 1'), Step("skips", ONE_SKIP))
+        self.assertEqual(lines[-4:-1], ["skipped a: needs root", "FAILED rust: thread 'a' panicked at a.rs:1:1: wrong ETag",
+                                        "FAILED python: line 1 KeyError: 7"])
+
     def test_a_missing_tool_is_a_failure_on_github(self):
         os.environ["GITHUB_ACTIONS"] = "true"
         self.assertEqual(self.run_steps(Step("tool", "echo needs helm; exit 77"))[0], 1)
@@ -82,7 +90,7 @@ class Runner(unittest.TestCase):
 
     def test_a_failure_is_repeated_even_if_the_suite_exits_with_0(self):
         code, lines = self.run_steps(Step("suite", "printf 'FAILED  b\\n        | wrong ETag\\n0 passed, 1 failed, 0 skipped\\n'"))
-        self.assertEqual((code, lines[-4:]), (1, ["FAILED  b", "        | wrong ETag", "", "0 passed, 1 failed, 0 skipped"]))
+        self.assertEqual((code, lines[-5:]), (1, ["FAILED  b", "        | wrong ETag", "", "FAILED b: wrong ETag", "0 passed, 1 failed, 0 skipped"]))
 
     def test_steps_fail_with_the_build_that_they_need_and_others_run(self):
         code, lines = self.run_steps(Step("build", "false", kind=Kind.BUILD), Step("needs", ONE_PASS, needs=("build",)),

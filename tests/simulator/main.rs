@@ -145,11 +145,11 @@ fn simulate(seeds: Range<u64>, length: u64) {
     for plan in &plans {
         if let Err(failure) = run(&time, &plan.features, &plan.steps, &mut tally) {
             println!("{}", report(&time, plan, &failure));
-            failed.push(plan.seed);
+            failed.push(format!("seed {}, step {}: {}", plan.seed, failure.at, failure.message));
         }
     }
     print_coverage(&tally, &plans);
-    assert!(failed.is_empty(), "the runs with the seeds {failed:?} have failed");
+    assert!(failed.is_empty(), "{}", failed.join("\n"));
 }
 
 /// Runs the seeds that the environment selects, or else the first one.

@@ -87,9 +87,9 @@ async fn handle(request: HttpRequest, body: web::Payload, state: web::Data<State
     let number = |prefix: &str| request.path().strip_prefix(prefix).map(|text| text.parse::<u64>().unwrap());
     match request.path() {
         "/refuse" => HttpResponse::Forbidden().body("no"),
-        "/panic" => panic!("on purpose"),
+        "/panic" => unwind("on purpose"),
         "/panic-late" => HttpResponse::Ok().streaming(futures_util::stream::poll_fn(
-            |_| -> std::task::Poll<Option<Result<Bytes, actix_web::Error>>> { panic!("on purpose, later") },
+            |_| -> std::task::Poll<Option<Result<Bytes, actix_web::Error>>> { unwind("on purpose, later") },
         )),
         "/nothing" => HttpResponse::NoContent().finish(),
         "/unchanged" => HttpResponse::NotModified().finish(),
@@ -129,4 +129,9 @@ fn headers(request: &HttpRequest) -> String {
     let lines =
         request.headers().iter().map(|(name, value)| format!("{name}={}\n", value.to_str().unwrap_or("?")));
     lines.collect()
+}
+
+/// Panics without the hook, whose backtrace would block the thread of the server while it reads the symbols of the program.
+fn unwind(message: &'static str) -> ! {
+    std::panic::resume_unwind(Box::new(message))
 }
