@@ -31,7 +31,6 @@ use super::deployment::TestDeployment;
 use super::deployment::VOLUMES;
 use super::deployment::blob;
 use super::deployment::block_on;
-use super::deployment::close;
 use super::deployment::object;
 use super::deployment::row;
 use crate::harness::server::Server;
@@ -75,7 +74,7 @@ fn versions_count_for_the_usage_of_their_bucket() {
     };
     block_on(rig.store.buckets().change(&rig.bucket, enable)).unwrap();
     block_on(rig.delete("small")).unwrap();
-    close(rig);
+    drop(rig);
     deployment.expect(&[]);
 }
 

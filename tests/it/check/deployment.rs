@@ -6,7 +6,6 @@ use std::io::Write as _;
 use std::path::Path;
 use std::path::PathBuf;
 use std::sync::OnceLock;
-use std::time::Duration;
 
 use holdall::base::BlobId;
 use holdall::config::Config;
@@ -108,7 +107,6 @@ impl TestDeployment {
         let mut transaction = Transaction::new();
         change(&rig, &mut transaction);
         rig.meta.commit(transaction).unwrap();
-        close(rig);
     }
 
     /// Returns the blob of an object with a single blob.
@@ -132,14 +130,6 @@ impl TestDeployment {
             (0..VOLUMES).find(|number| !copies.iter().any(|copy| copy.starts_with(self.volume(*number))));
         let shard = format!("blobs/{:02x}", blob.as_bytes()[0]);
         self.volume(volume.unwrap()).join(shard).join(blob.to_string())
-    }
-}
-
-/// Closes a store when all replicas of its metadata have the last commit. A majority is enough for the commit.
-pub fn close(rig: Rig) {
-    let newest = rig.meta.newest_commit();
-    while rig.meta.replicas().iter().any(|replica| replica.commit < newest) {
-        std::thread::sleep(Duration::from_millis(5));
     }
 }
 

@@ -75,6 +75,11 @@ impl ReplicaMember {
         matches!(self.phase, Phase::Joining(_) | Phase::Following)
     }
 
+    /// Returns whether the replica is on its way to follow the leader, and needs neither a repair nor a rebuild for that.
+    pub(super) fn is_about_to_follow(&self) -> bool {
+        matches!(self.phase, Phase::Opening | Phase::Opened(_) | Phase::CatchingUp | Phase::Joining(_))
+    }
+
     /// Returns whether the replica has every commit up to this one.
     pub(super) fn has(&self, commit: Commit) -> bool {
         self.takes_writes() && self.applied == commit

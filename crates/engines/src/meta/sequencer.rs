@@ -67,6 +67,9 @@ pub(super) const LEADER_SILENT_MAX: Duration = Duration::from_secs(1);
 /// write. It is longer than a healthy disk ever needs.
 const MAJORITY_MAX: Duration = Duration::from_secs(10);
 
+/// Time that a stop waits for replicas that are opening or catching up.
+const JOIN_MAX: Duration = Duration::from_secs(5);
+
 /// Progress of a commit in the replicas.
 enum CommitProgress {
     /// The leader and a majority of the voters have the commit.
@@ -176,6 +179,21 @@ impl Sequencer {
                 }
                 default(TICK) => {}
             }
+            self.handle_pending_events();
+        }
+        self.let_replicas_join();
+    }
+
+    /// Waits for the replicas that are about to follow the leader. A start needs only a majority, so a stop just after it would
+    /// leave a healthy replica without the last commits, which `holdall check` reports as degraded.
+    fn let_replicas_join(&mut self) {
+        let deadline = timer::now() + JOIN_MAX;
+        while self.leading.is_some()
+            && self.members.iter().any(ReplicaMember::is_about_to_follow)
+            && timer::now() < deadline
+            && let Ok(event) = timer::receive_by(&self.events, deadline)
+        {
+            self.handle_event(event);
             self.handle_pending_events();
         }
     }

@@ -48,6 +48,16 @@ fn a_slow_follower_does_not_delay_commits() {
 }
 
 #[test]
+fn a_stop_just_after_the_start_leaves_no_replica_behind() {
+    let places = Places::new("brief", 3);
+    wait_for_all(&places.open(), 3);
+    let _slow = Fault::new("before_catch_up", "brief2", delay(500));
+    let newest = write(&places.open(), 0..1).unwrap();
+    let commit = |which| OfflineDatabase::open(places.path(which), 1 << 20).unwrap().commit().unwrap().number;
+    assert_eq!([0, 1, 2].map(commit), [newest; 3]);
+}
+
+#[test]
 fn a_hanging_leader_is_replaced() {
     let places = Places::new("hang", 3);
     let meta = places.open();
