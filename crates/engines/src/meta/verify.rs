@@ -22,6 +22,8 @@ use super::error::ReplicaFault;
 use super::event::ReplicaEvent;
 use super::files;
 use super::keys::ColumnFamily;
+use super::replica::Activity;
+use super::replica::Replica;
 use super::wal;
 use super::wal::LogEnd;
 use crate::sys::disk::Disk as _;
@@ -47,6 +49,15 @@ pub struct Verified {
 }
 
 impl MetadataStore {
+    /// Returns whether a replica is opening its database. Its role is `Lagging` meanwhile, but it cannot be verified yet.
+    #[doc(hidden)]
+    pub fn is_opening(&self, name: &str) -> bool {
+        let is_opening = |replica: Arc<Replica>| {
+            replica.database().is_none() && *replica.activity.lock() == Activity::CatchesUp
+        };
+        self.set.replica(name).is_some_and(is_opening)
+    }
+
     /// Reads all data of a replica and verifies the checksums. `pace` is called with the number of bytes
     /// read, and may wait. If another replica can lead, a damaged one loses the leadership and is rebuilt.
     /// Otherwise damage is only reported.

@@ -158,12 +158,23 @@ impl LocalMetadata {
         &self.meta
     }
 
-    /// Returns the names of the open replicas. Only these can be verified.
+    /// Returns the names of the replicas that are open or opening. Only these can be verified.
     pub(crate) fn open_replicas(&self) -> Vec<String> {
         let is_open = |replica: &ReplicaStatus| {
             matches!(replica.role, Role::Leader | Role::Follower | Role::Lagging { .. })
         };
         self.meta.replicas().into_iter().filter(is_open).map(|replica| replica.name).collect()
+    }
+
+    /// Waits while a replica opens its database, but no longer than a read would.
+    pub(crate) async fn await_opening(&self, name: &str) {
+        let opening = async {
+            while self.meta.is_opening(name) {
+                sleep(READ_PAUSE).await;
+            }
+        };
+        // The next use of the replica reports that it is not open.
+        let _ = timeout(TIMEOUT, opening).await;
     }
 
     /// Returns whether a replica is being copied from another one.

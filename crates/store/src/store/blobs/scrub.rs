@@ -70,8 +70,10 @@ impl<'a> BlobMaintenance<'a> {
     pub async fn verify_replica<P: Throttle>(self, name: String, throttle: &P) -> Option<(u64, u64)> {
         // A replica can be closed or replaced while it is read.
         for _ in 0..2 {
+            let metadata = self.store.metadata.local()?;
+            metadata.await_opening(&name).await;
             // A new copy is verified before it is opened.
-            if self.store.metadata.local()?.is_being_built(&name) {
+            if metadata.is_being_built(&name) {
                 return Some((0, 0));
             }
             if let Some(verified) = self.read_replica(name.clone(), throttle).await {
@@ -133,3 +135,7 @@ impl<'a> BlobMaintenance<'a> {
         }
     }
 }
+
+#[cfg(test)]
+#[path = "scrub_tests.rs"]
+mod tests;
