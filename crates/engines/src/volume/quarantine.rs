@@ -2,7 +2,7 @@
 //!
 //! A file in `quarantine/` is named `<blob>-<milliseconds>-<reason>`. If the name exists, a number is
 //! appended, so no file is ever overwritten. The newest thousand files are kept, and they use at most one
-//! hundredth of the disk.
+//! hundredth of the disk. They are deleted with their blob, because most of their content can still be read.
 
 use super::Error;
 use super::PartName;
@@ -37,6 +37,11 @@ pub struct Quarantined {
     pub length: u64,
 }
 
+/// Returns the blob to which a file in quarantine belongs.
+fn blob_in(name: &str) -> Option<BlobId> {
+    name.split('-').next()?.parse().ok()
+}
+
 impl Volume {
     /// Moves a bad copy to quarantine, so that it is never read again. If there are too many, the oldest are
     /// deleted. Returns `false` if the file does not exist. The change is durable when this returns.
@@ -68,6 +73,21 @@ impl Volume {
         Ok(true)
     }
 
+    /// Deletes the bad copies of these blobs.
+    #[doc(hidden)]
+    pub fn remove_quarantined(&self, blobs: &[BlobId]) -> Result<(), Error> {
+        let quarantine = self.root.join(QUARANTINE);
+        let mut names = self.quarantined_names()?;
+        names.retain(|name| blob_in(name).is_some_and(|blob| blobs.contains(&blob)));
+        for path in names.iter().map(|name| quarantine.join(name)) {
+            self.disk.remove(&path).map_err(|error| Error::io("remove", &path, error))?;
+        }
+        match names.is_empty() {
+            true => Ok(()),
+            false => self.disk.sync_dir(&quarantine).map_err(|error| Error::io("sync", &quarantine, error)),
+        }
+    }
+
     /// Returns the number of bad copies in quarantine.
     pub fn quarantined(&self) -> Result<usize, Error> {
         Ok(self.quarantined_names()?.len())
@@ -79,8 +99,7 @@ impl Volume {
         let read_entry = |name: String| {
             let path = quarantine.join(&name);
             let stat = self.disk.stat(&path).map_err(|error| Error::io("stat", &path, error))?;
-            let mut parts = name.splitn(3, '-');
-            let blob = parts.next().and_then(|blob| blob.parse().ok());
+            let (blob, mut parts) = (blob_in(&name), name.splitn(3, '-').skip(1));
             let at = parts.next().and_then(|at| at.parse().ok()).map(Timestamp::from_millis);
             let why = parts.next().unwrap_or("unknown").to_owned();
             Ok(Quarantined { blob, at: at.unwrap_or(stat.modified), why, length: stat.length, name })

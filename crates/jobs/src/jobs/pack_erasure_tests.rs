@@ -79,3 +79,16 @@ async fn a_volume_that_refuses_files_does_not_keep_garbage_in_its_pack() {
     store.pack_all().await;
     assert!(!store.has_content_of(3) && store.unreadable(4..COUNT).await.is_empty());
 }
+
+#[tokio::test]
+async fn deleted_content_leaves_the_quarantine() {
+    let store = PackedStore::filled().await;
+    let (number, name, shard) = store.fixture.part_files().remove(0);
+    flip(&shard, 7);
+    store.fixture.repair_as_suspect(name.blob).await;
+    let quarantined = || store.fixture.volumes[number].quarantined().unwrap();
+    store.delete(3..4).await;
+    assert_eq!(quarantined(), 1, "the pack is still in use");
+    store.pack_all().await;
+    assert_eq!(quarantined(), 0);
+}

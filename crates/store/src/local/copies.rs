@@ -165,6 +165,14 @@ impl VolumeSlot {
         .await
     }
 
+    /// Deletes the copies of these blobs in quarantine.
+    pub(crate) async fn remove_quarantined(
+        self: &Arc<Self>,
+        blobs: Vec<BlobId>,
+    ) -> Result<(), VolumeFailure> {
+        self.call(move |volume| volume.remove_quarantined(&blobs)).await
+    }
+
     /// Returns the number of copies in quarantine.
     pub(crate) async fn quarantined(self: &Arc<Self>) -> Result<usize, VolumeFailure> {
         self.call(|volume| volume.quarantined()).await

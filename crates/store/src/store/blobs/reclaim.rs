@@ -74,7 +74,9 @@ impl<'a> BlobMaintenance<'a> {
         if let Some(shared_mode) = &self.store.shared_mode {
             return self.reclaim_shared(shared_mode, key, row).await;
         }
-        self.commit_reclaim(self.delete_unreferenced(key, row, UndeletedFiles::Awaited).await?).await
+        let processed = self.delete_unreferenced(key, row, UndeletedFiles::Awaited).await?;
+        self.delete_quarantined(processed.iter()).await;
+        self.commit_reclaim(processed).await
     }
 
     /// Processes rows like [`Self::reclaim`], and returns the results in the same order. Local files are deleted one after the
@@ -84,12 +86,24 @@ impl<'a> BlobMaintenance<'a> {
             let results = stream::iter(rows).map(|(key, row)| self.reclaim(key, row));
             return results.buffered(self.reclaims_at_once()).collect().await;
         }
-        let mut commits = Vec::with_capacity(rows.len());
+        let mut processed = Vec::with_capacity(rows.len());
         for (key, row) in rows {
-            let processed = self.delete_unreferenced(key, row, UndeletedFiles::Awaited).await;
-            commits.push(async move { self.commit_reclaim(processed?).await });
+            processed.push(self.delete_unreferenced(key, row, UndeletedFiles::Awaited).await);
         }
-        join_all(commits).await
+        self.delete_quarantined(processed.iter().flatten().flatten()).await;
+        join_all(processed.into_iter().map(async |processed| self.commit_reclaim(processed?).await)).await
+    }
+
+    /// Deletes the bad copies of deleted blobs. A volume that fails does not keep the space of the others from being reclaimed.
+    async fn delete_quarantined(self, processed: impl Iterator<Item = &ProcessedRow>) {
+        let (blobs, members) =
+            (Vec::from_iter(processed.filter_map(|row| row.deleted)), self.store.local_volumes.members());
+        let slots = members.slots().iter().filter(|slot| !blobs.is_empty() && slot.answers());
+        for result in join_all(slots.map(|slot| slot.remove_quarantined(blobs.clone()))).await {
+            if let Err(error) = result {
+                tracing::warn!(%error, "copies of deleted content may remain in quarantine");
+            }
+        }
     }
 
     /// Returns whether the old files of a deleted blob must stay for now: for a running read, or in shared mode for the reclaim delay.
