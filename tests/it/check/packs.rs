@@ -140,3 +140,29 @@ fn outdated_metadata_finds_a_newer_pack_although_a_volume_is_lost() {
         assert!(server.s3().get(&format!("/bucket/{number}")).body == content(number), "{number}");
     }
 }
+
+#[test]
+fn a_rebuild_takes_each_member_from_a_pack_that_has_it_intact() {
+    let mut server = packed(filled(), false);
+    let all_files = |server: &Process| Vec::from_iter((0..6).flat_map(|volume| files_on(server, volume)));
+    let old =
+        Vec::from_iter(all_files(&server).into_iter().map(|file| (std::fs::read(&file).unwrap(), file)));
+    server.resume(6, &["--parity", "2"]).unwrap();
+    assert_eq!(server.s3().delete("/bucket/0").status, 204);
+    server.run_ok(&["job", "start", "pack"]);
+    wait_for("the rewrite", || old.iter().all(|(_, file)| !file.exists()));
+    server.stop();
+    for file in all_files(&server).iter().filter(|file| file.extension().is_some_and(|index| index < "3")) {
+        let mut bytes = std::fs::read(file).unwrap();
+        (0..3).for_each(|number| bytes[number * 2 * 65_536] ^= 1);
+        std::fs::write(file, bytes).unwrap();
+    }
+    old.iter().for_each(|(bytes, file)| std::fs::write(file, bytes).unwrap());
+    (0..6).for_each(|volume| drop(std::fs::remove_dir_all(server.volume(volume).join("meta"))));
+    let rebuilt = rebuild::run(&config(&server), RebuildOptions::default(), &NoProgress).unwrap();
+    assert_eq!((rebuilt.objects, rebuilt.unknown_blobs), (OBJECTS, 0), "{rebuilt:?}");
+    server.resume(6, &["--parity", "2"]).unwrap();
+    for number in 0..OBJECTS {
+        assert!(server.s3().get(&format!("/bucket/{number}")).body == content(number), "{number}");
+    }
+}

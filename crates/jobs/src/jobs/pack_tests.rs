@@ -341,6 +341,16 @@ async fn damage_beyond_the_parity_costs_only_the_members_in_those_blocks() {
     assert_eq!((store.blobs().len(), store.fixture.repairs().len()), (1, 0));
 }
 
+#[tokio::test]
+async fn the_members_on_the_remaining_volumes_outlast_the_loss_of_three() {
+    let store = PackedStore::filled().await;
+    let files = store.fixture.part_files();
+    let lost = [0, 4, 5].map(|index| files[index].0);
+    lost.iter().for_each(|number| store.fixture.set_reachable(*number, false));
+    let unreadable = store.unreadable(0..COUNT).await;
+    assert!((1..COUNT as usize / 2).contains(&unreadable.len()), "{unreadable:?}");
+}
+
 /// Returns a store whose metadata is from before a deletion and the newest pack. With `keeps_files`, the earlier files are left.
 async fn with_outdated_metadata(keeps_files: bool) -> (PackedStore, Vec<PathBuf>) {
     let copy = |from: &Path, to: &Path| {

@@ -36,12 +36,25 @@ enum OpenFiles {
 }
 
 impl LocalPartFiles {
-    /// Opens a blob for a read that begins at `offset`. Returns `None` if no volume has a file of it.
-    pub(crate) async fn open(&self, blob: BlobId, offset: u64) -> Result<Option<OpenBlob>, Error> {
+    /// Opens a blob for a read from `offset` to its end. Returns `None` if no volume has a file of it.
+    pub(crate) fn open(
+        &self,
+        blob: BlobId,
+        offset: u64,
+    ) -> impl Future<Output = Result<Option<OpenBlob>, Error>> {
+        self.open_range(blob, offset..u64::MAX)
+    }
+
+    /// The same for a range, which can be intact in a pack that has lost too many shards.
+    pub(super) async fn open_range(
+        &self,
+        blob: BlobId,
+        range: Range<u64>,
+    ) -> Result<Option<OpenBlob>, Error> {
         let row = self.location(blob).await?.map(Box::new);
-        match self.open_files(blob, row.as_deref(), offset).await {
+        match self.open_files(blob, row.as_deref(), &range).await {
             Ok(Some(files)) => Ok(Some(OpenBlob { blob, row, files })),
-            failed => Box::pin(self.open_elsewhere(blob, row.as_deref(), offset))
+            failed => Box::pin(self.open_elsewhere(blob, row.as_deref(), &range))
                 .await
                 .map_or(failed.map(|_| None), |it| Ok(Some(it))),
         }
@@ -60,7 +73,7 @@ impl LocalPartFiles {
         blob: BlobId,
         location: Option<&BlobLocation>,
     ) -> Result<OpenBlob, Error> {
-        let files = self.open_files(blob, location, 0).await?;
+        let files = self.open_files(blob, location, &(0..u64::MAX)).await?;
         let files = files.ok_or_else(|| Error::Damaged { blob, reason: "no copy was found".to_owned() })?;
         Ok(OpenBlob { blob, row: location.cloned().map(Box::new), files })
     }
@@ -69,7 +82,7 @@ impl LocalPartFiles {
         &self,
         blob: BlobId,
         location: Option<&BlobLocation>,
-        offset: u64,
+        range: &Range<u64>,
     ) -> Result<Option<OpenFiles>, Error> {
         let members = self.members();
         let Some((location, code)) = location.and_then(|location| Some((location, location.code?))) else {
@@ -79,7 +92,7 @@ impl LocalPartFiles {
         let source =
             |volume: &Option<_>| ShardSource::new(volume.and_then(|id| members.slot(id)).cloned(), None);
         let shards = location.volumes.iter().map(source).collect();
-        Ok(Some(OpenFiles::Shards(Box::new(Box::pin(self.open_shards((blob, code), shards, offset)).await?))))
+        Ok(Some(OpenFiles::Shards(Box::new(Box::pin(self.open_shards((blob, code), shards, range)).await?))))
     }
 
     /// Opens a blob that cannot be read at `tried`: at its newest location, or where the directories have files.
@@ -87,7 +100,7 @@ impl LocalPartFiles {
         &self,
         blob: BlobId,
         tried: Option<&BlobLocation>,
-        offset: u64,
+        range: &Range<u64>,
     ) -> Option<OpenBlob> {
         let row = self.location(blob).await.ok()?;
         let mut location = row.clone();
@@ -100,7 +113,7 @@ impl LocalPartFiles {
                 .filter(|found| code.or(recorded).is_some() && Some(found) != tried);
             location.as_ref()?;
         }
-        let files = self.open_files(blob, location.as_ref(), offset).await.ok()??;
+        let files = self.open_files(blob, location.as_ref(), range).await.ok()??;
         Some(OpenBlob { blob, row: row.map(Box::new), files })
     }
 
@@ -122,7 +135,7 @@ impl LocalPartFiles {
     ) -> Result<Bytes, Error> {
         let has_moved = self.location(part.blob).await.is_ok_and(|row| row.as_ref() != part.row.as_deref());
         if (has_moved || read.is_err())
-            && let Some(mut moved) = self.open_elsewhere(part.blob, part.row.as_deref(), range.start).await
+            && let Some(mut moved) = self.open_elsewhere(part.blob, part.row.as_deref(), &range).await
             && let Ok(bytes) = moved.read_here(range).await
         {
             let bad = if has_moved { 0 } else { part.bad() };

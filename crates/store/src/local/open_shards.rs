@@ -53,12 +53,12 @@ pub(crate) struct OpenShards {
 }
 
 impl LocalPartFiles {
-    /// Opens the shard with the byte at `offset`, or another one if that fails.
+    /// Opens the shard with the first byte of `range`, or another one if that fails.
     pub(super) async fn open_shards(
         &self,
         (blob, code): (BlobId, ErasureCode),
         mut shards: Vec<ShardSource>,
-        offset: u64,
+        range: &Range<u64>,
     ) -> Result<OpenShards, Error> {
         shards.resize_with(code.width(), ShardSource::default);
         let pools = ShardBuffers { short: Arc::clone(&self.page_cache_buffers), long: self.buffers.pool() };
@@ -69,7 +69,7 @@ impl LocalPartFiles {
             pools,
             Arc::clone(&self.hedges),
         );
-        sources.check_enough()?;
+        sources.check_enough(range)?;
         // The inspection of a repair has read the tails already.
         let known = sources.shards.iter().find_map(|shard| shard.reader.as_ref()?.blob_tail().ok());
         sources.tail = known.map(Arc::new);
@@ -77,7 +77,7 @@ impl LocalPartFiles {
         // A repair keeps its files, because it may rename them while it reads.
         sources.closes_files = files.is_none() && sources.shards.iter().all(|shard| shard.reader.is_none());
         if sources.tail.is_none() {
-            let wanted = code.pieces(offset..offset + 1).next().map(|piece| piece.index);
+            let wanted = code.pieces(range.start..range.start + 1).next().map(|piece| piece.index);
             let query = ShardQuery { range: 0..0, wanted, started: None, needed: 1, skipped: None };
             sources.gather(query, &mut vec![None; code.width()]).await;
         }

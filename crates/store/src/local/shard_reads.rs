@@ -154,10 +154,14 @@ impl ShardSources {
         }
     }
 
-    /// Fails if it is known that too few volumes answer. A client then gets an error, and not a body that breaks off.
-    pub(super) fn check_enough(&mut self) -> Result<(), Error> {
+    /// Fails if it is known that too few volumes answer for a range. A client then gets an error, and not a body that breaks off.
+    pub(super) fn check_enough(&mut self, range: &Range<u64>) -> Result<(), Error> {
         let slots = || self.shards.iter().filter_map(|shard| shard.slot.as_ref());
-        if slots().filter(|slot| slot.may_read()).count() >= self.code.needed() {
+        let is_readable = |index: usize| self.shards[index].slot.as_ref().is_some_and(|slot| slot.may_read());
+        // Without enough shards, a data shard is missing, so this looks at one stripe at most.
+        if slots().filter(|slot| slot.may_read()).count() >= self.code.needed()
+            || self.code.pieces(range.clone()).all(|piece| is_readable(piece.index))
+        {
             return Ok(());
         }
         self.has_unreachable_volume = slots().any(|slot| !slot.may_read());

@@ -63,7 +63,8 @@ impl LocalPartFiles {
 impl<'a> PackReader<'a> {
     /// Opens the files of a pack, or of a blob that has its own.
     pub(crate) async fn open(volumes: &'a LocalPartFiles, blob: BlobId) -> Result<Self, Error> {
-        let files = volumes.open(blob, 0).await?.ok_or_else(|| damaged(blob, "no copy was found"))?;
+        let files =
+            volumes.open_range(blob, 0..0).await?.ok_or_else(|| damaged(blob, "no copy was found"))?;
         let tail = Bytes::from(files.tail().ok_or_else(|| damaged(blob, "its tail cannot be read"))?);
         let tail = PartTail::decode(blob, &tail).map_err(|reason| damaged(blob, reason))?;
         Ok(Self { volumes, blob, tail, files: Some(files), chunk: (0, Bytes::new()) })
@@ -124,7 +125,7 @@ impl<'a> PackReader<'a> {
     async fn read_files(&mut self, range: Range<u64>) -> Result<Bytes, Error> {
         let files = match self.files.take() {
             Some(files) => Some(files),
-            None => self.volumes.open(self.blob, range.start).await?,
+            None => self.volumes.open_range(self.blob, range.clone()).await?,
         };
         let mut files = files.ok_or_else(|| damaged(self.blob, "no copy was found"))?;
         let bytes = self.volumes.read(&mut files, range).await?;

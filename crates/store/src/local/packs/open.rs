@@ -68,8 +68,9 @@ impl LocalPartFiles {
         offset: u64,
         needs_tail: bool,
     ) -> Result<Option<(OpenBlob, Option<Box<OpenMember>>)>, Error> {
-        let Some(mut files) = self.open(place.pack, place.offset + offset).await? else { return Ok(None) };
         let (entry, mut tail) = (entry_of(blob, &place), None);
+        let opened = self.open_range(place.pack, place.offset + offset..entry.tail().end).await?;
+        let Some(mut files) = opened else { return Ok(None) };
         if needs_tail || place.is_compressed {
             let decoded = entry.decode_tail(&self.read(&mut files, entry.tail()).await?);
             tail =

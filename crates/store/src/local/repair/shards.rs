@@ -217,7 +217,7 @@ impl<'a, P: Throttle> ShardRepair<'a, P> {
             )
         };
         self.parts
-            .open_shards((self.blob, self.code), (0..self.code.width()).map(source).collect(), 0)
+            .open_shards((self.blob, self.code), (0..self.code.width()).map(source).collect(), &(0..u64::MAX))
             .await
             .ok()
     }
