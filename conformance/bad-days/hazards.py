@@ -493,5 +493,58 @@ def read_only_disk(_: None) -> None:
         record.compare(place.client)
 
 
+@check("a standby that has lost parts does not replace a running primary unless it is forced")
+def damaged_standby(_: object) -> None:
+    with scratch() as (folder, ends):
+        first, second = Place(folder / "first", ends), Place(folder / "second", ends)
+        record = started(first)
+        record.put("large", 5_000_000)
+        second.server.start()
+        first.type(f"holdall site add {second.admin_url}")
+        destroy_parts(second)
+        second.type("holdall job start scrub")
+        until("the loss", lambda: second.json("holdall status")["redundancy"]["lost"] > 0)
+        until("the report of the primary", lambda: "the standby has lost parts" in str(first.json("holdall status")["reasons"]))
+        true("this standby has lost" in second.type("holdall site promote", code=1), "the refusal")
+        record.put("later", 100)
+        first.await_standby()
+        second.type(f"holdall site promote --force\nholdall site add {first.admin_url}")
+        until("the rescue", lambda: second.json("holdall status")["redundancy"]["lost"] == 0)
+        record.compare(second.client)
+
+
+@check("in shared mode, a server refuses to copy a part that another process has found lost")
+def loss_found_elsewhere(_: object) -> None:
+    with scratch() as (folder, ends):
+        place = Place(folder / "place", ends, shared=True)
+        place.server.start()
+        ask(place.client(), "PUT", "/papers")
+        ask(place.client(), "PUT", "/papers/large", body=bytes(range(256)) * 20_000)
+        destroy_parts(place)
+        place.type("holdall job start scrub")
+        until("the loss", lambda: place.json("holdall status")["redundancy"]["queued"] > 0)
+        place.type("holdall job pause repair")
+        place.server.stop()
+        place.server.start()
+        true(place.json("holdall status")["redundancy"]["queued"] > 0, "the loss is still known")
+        equal(place.client().request("PUT", "/papers/copy", headers={"x-amz-copy-source": "papers/large"})[0], 500, "the copy")
+
+
+@check("a standby that was emptied counts as incomplete until it is built again")
+def emptied_standby(_: object) -> None:
+    with scratch() as (folder, ends):
+        first, second = Place(folder / "first", ends), Place(folder / "second", ends)
+        record = started(first)
+        second.server.start()
+        first.type(f"holdall site add {second.admin_url}")
+        second.server.kill()
+        for volume in second.volumes:
+            shutil.rmtree(volume)
+        second.server.start()
+        until("the report of the primary", lambda: not first.json("holdall site status")["complete"])
+        first.type(f"holdall site add {second.admin_url}")
+        record.compare(second.client)
+
+
 if __name__ == "__main__":
     checks.main("bad days, hazards", None)

@@ -26,6 +26,8 @@ use holdall_front::api::admin::recovery::wire::NewStandby;
 use holdall_front::api::admin::recovery::wire::PromotionDocument;
 use holdall_front::api::admin::recovery::wire::SiteDocument;
 use holdall_front::api::admin::wire::Redundancy;
+use holdall_front::api::admin::wire::Volume;
+use holdall_front::api::admin::wire::Volumes;
 use holdall_store::store::records::SiteRole;
 
 #[derive(Debug, Args)]
@@ -150,7 +152,7 @@ fn save_identities(
 ) -> anyhow::Result<bool> {
     let is_url = request.url.starts_with("http://") || request.url.starts_with("https://");
     ensure!(is_url, "the URL of a site begins with https:// or http://, and names its admin listener");
-    let mut other = AdminClient::new(&options.at(&request.url)?)?;
+    let mut other = AdminClient::at(options, &request.url)?;
     let site: SiteDocument = other
         .get("/admin/v1/site")
         .context("the other site must be reachable, and have the root credentials of this one")?;
@@ -200,6 +202,10 @@ fn promote(remote: &mut AdminClient, options: &RemoteArgs, force: bool) -> anyho
         text.push(
             "This site has lost parts. Keep the data of the other one: as the standby, it repairs them.",
         );
+    }
+    let is_unreachable = |volume: &Volume| ["failed", "probing", "absent"].contains(&volume.health.as_str());
+    if remote.get::<Volumes>("/admin/v1/volumes").is_ok_and(|list| list.volumes.iter().any(is_unreachable)) {
+        text.push("A volume of this site is unreachable. Keep the data of the other one until `holdall status` is healthy.");
     }
     text.push("Restores that were running on the other site do not continue. Start them again here.");
     text.push("Backup schedules are not copied. Check those of this site with `holdall backup list`.");

@@ -248,9 +248,16 @@ impl World<'_> {
             site["complete"] == true && site["lag_seconds"].as_f64().is_some_and(|lag| lag < 2.0)
         };
         self.time.until(|| require(standby.ask("site")?, is_in_contact))?;
-        require(self.command(1, "POST", "site/promote", &Value::Null)?, |reply| {
-            reply["missed_seconds"].is_null()
-        })?;
+        let promotion = self.command(1, "POST", "site/promote", &Value::Null);
+        if promotion.as_ref().is_err_and(|refusal| refusal.contains("this standby has lost")) {
+            return require(standby.ask("redundancy")?, |redundancy| redundancy["lost"] != 0).map(|_| true);
+        }
+        if promotion.as_ref().is_err_and(|refusal| refusal.contains("still counting")) {
+            let is_unreachable = |volume: &Value| volume["health"] != "healthy";
+            let lacks_volume = |list: &Value| list["volumes"].as_array().unwrap().iter().any(is_unreachable);
+            return require(standby.ask("volumes")?, lacks_volume).map(|_| true);
+        }
+        require(promotion?, |reply| reply["missed_seconds"].is_null())?;
         if self.interruption.is_some() {
             self.time.pass(Duration::from_secs(1));
             self.interrupt(self.model.jumps % 2, Stop::Restart);

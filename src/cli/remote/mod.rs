@@ -49,6 +49,8 @@ pub(super) struct AdminClient {
     url: String,
     credentials: Option<Credentials>,
     address: String,
+    /// The way to correct that address.
+    address_advice: &'static str,
     timeout: Duration,
 }
 
@@ -69,6 +71,11 @@ impl AdminClient {
             bail!("--admin-address: not an address with a port: {address}");
         }
         Ok(Self { address: address.clone(), ..Self::open(url.to_owned(), files, Some(credentials))? })
+    }
+
+    /// The same for a second server, whose URL is an argument of the command.
+    pub(super) fn at(args: &RemoteArgs, url: &str) -> anyhow::Result<Self> {
+        Ok(Self { address_advice: "Check its URL", ..Self::new(&args.at(url)?)? })
     }
 
     /// Returns a client for a server on this machine with these settings. Without credentials, only [`Self::text`] works.
@@ -93,7 +100,16 @@ impl AdminClient {
         let files = if url.starts_with("https://") { files } else { ClientFiles::default() };
         let client = S3Client::with_http(HttpClient::new(Connector::new(&files)?), Arc::new(SystemClock));
         let runtime = actix_rt::Runtime::new().context("no runtime")?;
-        Ok(Self { runtime, client, address: url.clone(), url, credentials, timeout: REPLY_TIMEOUT })
+        let address_advice = "Set its address with --admin-address";
+        Ok(Self {
+            runtime,
+            client,
+            address: url.clone(),
+            address_advice,
+            url,
+            credentials,
+            timeout: REPLY_TIMEOUT,
+        })
     }
 
     /// Sends a GET request and returns the document at `target`, which is a path with an optional query.
@@ -184,12 +200,12 @@ impl AdminClient {
         match error {
             ClientError::Status(reply) => self.error(&reply.response),
             ClientError::Unavailable(reason) => anyhow!(
-                "the server's admin listener cannot be reached at {address}: {reason}. Is the server running? Set its address \
-                 with --admin-address"
+                "the server's admin listener cannot be reached at {address}: {reason}. Is the server running? {}",
+                self.address_advice
             ),
             ClientError::Setup(reason) if self.url.starts_with("https://") => anyhow!(
                 "no TLS connection to {address}: {reason}. --admin-ca names the file with the server's certificate or its CA, and \
-                 --client-certificate the one that the server may require"
+                 --client-certificate the one that the server may require. A listener without TLS needs http://"
             ),
             ClientError::Setup(reason) => anyhow!("no connection to {address}: {reason}"),
         }

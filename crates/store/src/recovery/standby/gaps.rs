@@ -1,10 +1,15 @@
-//! Records the damaged entries of the trash that the standby could not get, so that the status of both sites names them.
+//! Records what the standby lacks, so that the status of both sites names it: a fault of the standby itself, and damaged entries of
+//! the trash that it could not get.
 //!
-//! The history of a bucket on the standby begins after the newest of them, so each bucket has one row. It lasts as long as its entry.
+//! The history of a bucket on the standby begins after the newest such entry, so each bucket has one row. It lasts as long as its entry.
 //! A damaged row stops nothing. The status names it until the next comparison has ended, which finds every gap again.
+
+use serde::Deserialize;
+use serde::Serialize;
 
 use super::Sites;
 use crate::meta::RowKey;
+use crate::meta::Transaction;
 use crate::meta::keys::SystemRow;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::records::Cursor;
@@ -18,14 +23,47 @@ use crate::store::Error;
 /// Buckets whose gaps are read at once, and that the status names.
 const GAPS_MAX: usize = 20;
 
+/// Name of the row with the fault of the standby. It sorts before the ids of buckets.
+const FAULT: &str = "-fault";
+
+/// A state of the standby that a comparison of the rows does not show.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum StandbyFault {
+    /// It cannot read this many parts and packs.
+    LostParts(u64),
+    /// It does not know whether it can read all of them.
+    Uncounted,
+    /// The server at its URL does not follow this site. The standby itself may be intact, so its progress stays.
+    Detached,
+}
+
+impl StandbyFault {
+    fn describe(self) -> String {
+        match self {
+            Self::LostParts(parts) => format!(
+                "the standby has lost parts or packs ({parts}); its own status names the objects. Mount its absent volumes, or build \
+                 it again (docs/guides/second-site.md)"
+            ),
+            Self::Uncounted => {
+                "the standby may have lost parts, and has not counted them yet; see its own status".to_owned()
+            }
+            Self::Detached => "the server at the URL of the standby does not follow this site".to_owned(),
+        }
+    }
+}
+
 /// The content of the row of a gap.
 enum NotedGap {
     Entry(TrashKey),
+    Fault(StandbyFault),
     Damaged,
 }
 
-fn entry_of(gap: &Cursor) -> Option<TrashKey> {
-    TrashKey::of_entry(&transfer::decode::<RowKey>(&gap.position)?)
+fn decode(row: &RowKey, gap: &Cursor) -> Option<NotedGap> {
+    match *row == SystemRow::SiteGap.key(FAULT) {
+        true => transfer::decode(&gap.position).map(NotedGap::Fault),
+        false => TrashKey::of_entry(&transfer::decode::<RowKey>(&gap.position)?).map(NotedGap::Entry),
+    }
 }
 
 impl Sites<'_> {
@@ -54,6 +92,27 @@ impl Sites<'_> {
         ))
     }
 
+    /// Records the fault of the standby, or that it has none. A known loss stays until it has been counted again.
+    pub(super) async fn note_fault(self, fault: Option<StandbyFault>) -> Result<(), Error> {
+        let (row, mut transaction) = (SystemRow::SiteGap.key(FAULT), Transaction::new());
+        match (self.read_gap(&row).await?, fault) {
+            (None, None)
+            | (Some(NotedGap::Fault(StandbyFault::LostParts(_))), Some(StandbyFault::Uncounted)) => {
+                return Ok(());
+            }
+            (Some(NotedGap::Fault(known)), Some(fault)) if known == fault => return Ok(()),
+            (_, Some(fault)) => transaction.put(row, &Cursor { position: transfer::encode(&fault) }),
+            (_, None) => transaction.delete(row),
+        }
+        self.store.try_commit(transaction).await.map(drop)
+    }
+
+    /// Returns whether the server at the URL of the standby has last answered that it does not follow this site.
+    pub(super) async fn is_detached(self) -> Result<bool, Error> {
+        let gap = self.read_gap(&SystemRow::SiteGap.key(FAULT)).await?;
+        Ok(matches!(gap, Some(NotedGap::Fault(StandbyFault::Detached))))
+    }
+
     /// Deletes the rows of the gaps whose entries have expired or were emptied.
     pub(super) async fn forget_closed_gaps(self) -> Result<(), Error> {
         self.forget_gaps(false).await
@@ -75,6 +134,7 @@ impl Sites<'_> {
         for (row, revision, gap) in gaps {
             let is_closed = match gap {
                 NotedGap::Damaged => includes_damaged,
+                NotedGap::Fault(_) => false,
                 NotedGap::Entry(name) => match self.store.trash().entry(&name).await {
                     Err(Error::Metadata(error)) if error.is_undecodable() => false,
                     entry => entry?.is_none(),
@@ -87,7 +147,7 @@ impl Sites<'_> {
         Ok(())
     }
 
-    /// Returns one sentence for each bucket with a gap.
+    /// Returns one sentence for each gap.
     pub(super) async fn describe_gaps(self) -> Result<Vec<String>, Error> {
         let gaps = match self.gaps().await {
             Err(Error::Metadata(error)) if error.is_undecodable() => {
@@ -97,7 +157,7 @@ impl Sites<'_> {
         };
         let buckets = gaps.iter().filter_map(|(.., gap)| match gap {
             NotedGap::Entry(entry) => Some(entry.bucket),
-            NotedGap::Damaged => None,
+            NotedGap::Fault(_) | NotedGap::Damaged => None,
         });
         let buckets = Vec::from_iter(buckets);
         let names = self.store.maintenance().bucket_names(buckets).await?;
@@ -108,6 +168,7 @@ impl Sites<'_> {
                 names.get(&bucket.0).map_or("a deleted bucket", String::as_str),
                 date::iso(id.at)
             ),
+            NotedGap::Fault(fault) => fault.describe(),
             NotedGap::Damaged => format!(
                 "the row {} is damaged, so the standby may lack a part of the history of a bucket; the daily comparison of the \
                  sites replaces the row",
@@ -132,7 +193,7 @@ impl Sites<'_> {
     async fn read_gap(self, row: &RowKey) -> Result<Option<NotedGap>, Error> {
         match self.store.metadata.get::<Cursor>(row).await {
             Err(Error::Metadata(error)) if error.is_undecodable() => Ok(Some(NotedGap::Damaged)),
-            read => Ok(read?.map(|gap| entry_of(&gap.record).map_or(NotedGap::Damaged, NotedGap::Entry))),
+            read => Ok(read?.map(|gap| decode(row, &gap.record).unwrap_or(NotedGap::Damaged))),
         }
     }
 }

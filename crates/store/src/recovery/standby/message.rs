@@ -103,6 +103,8 @@ pub(super) enum SiteRequest {
     FirstBlobs(Vec<RowKey>),
     /// Add the keys of this wrapped ring.
     KeyRing(Vec<u8>),
+    /// Count the parts and packs that the receiver cannot read.
+    CountLost,
 }
 
 /// A bucket as the primary has it. Without a row, it does not exist.
@@ -156,6 +158,10 @@ pub(super) enum SiteReply {
     FirstBlobs(Vec<(RowKey, BlobId)>),
     /// The receiver has ignored the request, because it needs the key ring of the sender first.
     LacksKeyRing,
+    /// The number of lost parts and packs, if the receiver knows it.
+    Lost(Option<u64>),
+    /// The receiver is not the standby of the sender, for example because its data was deleted.
+    Detached,
 }
 
 /// The connection of a primary to its standby. Both have the same root credentials.

@@ -100,10 +100,11 @@ impl Sites<'_> {
         };
         let lacks_archive = self.store.site.primary_has_archive.load(Ordering::Relaxed)
             && !self.store.archive_queue().is_configured();
+        let is_detached = state.standby.is_some() && self.is_detached().await?;
         let gaps = if lag.is_some() { self.describe_gaps().await? } else { Vec::new() };
         Ok(Some(SiteStatus {
             state,
-            is_complete: progress.is_complete && !is_refused,
+            is_complete: progress.is_complete && !is_refused && !is_detached,
             lag,
             lacks_archive,
             gaps,

@@ -96,7 +96,7 @@ impl Sites<'_> {
             }
             Some(row) if follows(&row.record, &message) => row,
             Some(row) if follows_another_branch(&row.record, &message) => return Ok(SiteReply::Outdated),
-            _ => return refuse("it is not the standby of this site any more; run `holdall site add` again"),
+            _ => return Ok(SiteReply::Detached),
         };
         if self.store.recovery_keys()?.fingerprint != message.master_key {
             self.store.check_master_key().await?;
@@ -117,6 +117,15 @@ impl Sites<'_> {
                 return Ok(reply);
             }
         }
+        self.carry_out(row, message).await
+    }
+
+    /// Does what the primary of this standby requests.
+    async fn carry_out(
+        self,
+        row: Stored<SiteState>,
+        message: SiteMessage,
+    ) -> Result<SiteReply, RecoveryError> {
         let (incoming, own_until) = (&self.store.site.incoming, self.own_history_until().await?);
         Ok(match message.request {
             SiteRequest::Heartbeat { is_compared, restored, trash_since, .. } => {
@@ -146,6 +155,9 @@ impl Sites<'_> {
                 self.add_unreplicated(&rows).await.map(|()| SiteReply::Done)?
             }
             SiteRequest::Fetch(blob, number) => SiteReply::Fetched(self.read_slice(blob, number).await?),
+            SiteRequest::CountLost => {
+                SiteReply::Lost(self.store.maintenance().count_lost().await.ok().flatten())
+            }
             SiteRequest::FirstBlobs(rows) => {
                 SiteReply::FirstBlobs(super::overtaking::first_blobs(self.store, rows).await?)
             }

@@ -8,6 +8,7 @@ use std::time::Instant;
 
 use super::compare;
 use super::compare::DigestPage;
+use super::gaps::StandbyFault;
 use super::message::SiteLink;
 use super::message::SiteReply;
 use super::message::SiteRequest;
@@ -50,6 +51,9 @@ const INTRODUCTION_MAX: Duration = Duration::from_secs(5);
 /// Time between two heartbeats.
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
+/// Time between two questions about the parts that the standby has lost. Each reads its whole repair queue.
+const LOSS_INTERVAL: Duration = Duration::from_secs(15);
+
 /// Time between two comparisons. They find changes of servers of earlier releases, and any that a commit has missed.
 const COMPARE_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 
@@ -89,6 +93,8 @@ pub(super) struct SiteSession {
     /// `true` from the end of a comparison until these rows are sent.
     awaits_unsent: bool,
     heartbeat: Option<Instant>,
+    /// Time of the last question about lost parts.
+    asked_for_loss: Cell<Option<Instant>>,
     /// The standby has all changes before this time.
     equal_at: Timestamp,
     /// The run that the last comparison began with, and the run and the wish in the last answer.
@@ -173,6 +179,7 @@ impl SiteSession {
             unsent: HashSet::new(),
             awaits_unsent: false,
             heartbeat: None,
+            asked_for_loss: Cell::new(None),
             equal_at: Timestamp::default(),
             compared_run: old.and_then(|old| old.compared_run),
             answered: Cell::new(None),
@@ -272,7 +279,25 @@ impl SiteSession {
         self.heartbeat = Some(timer::now());
         store.sites().forget_closed_gaps().await?;
         self.plan_comparison(store).await?;
+        self.ask_for_loss(store).await?;
         Ok(true)
+    }
+
+    /// Records how many parts the standby has lost, if that is due. A comparison cannot show it, because the rows stay equal.
+    async fn ask_for_loss(&self, store: &Store) -> Result<(), RecoveryError> {
+        let is_recent = self.asked_for_loss.get().is_some_and(|last| timer::since(last) < LOSS_INTERVAL);
+        if is_recent || self.link.state.role != SiteRole::Primary {
+            return Ok(());
+        }
+        // A question that fails must not keep the changes waiting.
+        self.asked_for_loss.set(Some(timer::now()));
+        let fault = match self.send(store, SiteRequest::CountLost).await? {
+            SiteReply::Lost(Some(0)) => None,
+            SiteReply::Lost(Some(parts)) => Some(StandbyFault::LostParts(parts)),
+            SiteReply::Lost(None) => Some(StandbyFault::Uncounted),
+            other => return super::batch::unexpected(&other),
+        };
+        Ok(store.sites().note_fault(fault).await?)
     }
 
     /// Commits a fencing token that stands for all earlier commits. The next message carries it.
@@ -336,6 +361,16 @@ impl SiteSession {
                 store.holds().place(HoldCause::Outdated(url.to_owned())).await?;
                 return super::refuse_outdated(url);
             }
+            SiteReply::Detached => {
+                self.asked_for_loss.set(None);
+                if self.link.state.role == SiteRole::Primary {
+                    store.sites().note_fault(Some(StandbyFault::Detached)).await?;
+                }
+                let url = self.link.state.standby.as_deref().unwrap_or_default();
+                return refuse(format!(
+                    "{url} is not the standby of this site any more; run `holdall site add` again"
+                ));
+            }
             SiteReply::Restarting if may_be_ignored => {}
             SiteReply::Restarting => return super::batch::unexpected(&answer.reply),
             _ => self.is_token_accepted.set(true),
@@ -390,6 +425,7 @@ impl SiteSession {
             store.sites().own_history_until().await?;
             (self.comparing, self.compared, self.compared_run) = (Some(compare::start()), None, run);
             (self.unsent, self.awaits_unsent) = (HashSet::new(), false);
+            self.asked_for_loss.set(None);
         }
         // A new process begins with a comparison anyway.
         match request {

@@ -17,6 +17,7 @@ use crate::meta::keys::SystemRow;
 use crate::meta::keys::recovery;
 use crate::meta::records::ArchiveDeleteTask;
 use crate::meta::records::DeclinedHandover;
+use crate::meta::records::Empty;
 use crate::meta::records::QueuedMail;
 use crate::meta::records::Record;
 use crate::meta::records::SiteRole;
@@ -62,10 +63,31 @@ impl Sites<'_> {
                 ));
             }
         }
+        // A handover that has begun goes on, whatever its command is told.
+        if self.store.metadata.get::<Empty>(&recovery::site_request()).await?.is_none() {
+            self.refuse_lost_parts().await?;
+        }
         let mut transaction = Transaction::new();
         transaction.expect_unchanged(row, None);
         transaction.put_empty(recovery::site_request());
         Ok(self.store.try_commit(transaction).await.map(drop)?)
+    }
+
+    /// Refuses to replace a running primary by a standby that cannot read all objects.
+    async fn refuse_lost_parts(self) -> Result<(), RecoveryError> {
+        match self.store.maintenance().count_lost().await? {
+            Some(0) => Ok(()),
+            None => refuse(
+                "a volume of this standby is unreachable, and it is still counting the objects that it cannot read. Mount the volume, or repeat \
+                 the command when the job `rebalance` has counted them; if that is paused, run `holdall job resume rebalance`. To promote it \
+                 without that, stop the clients, wait until the lag is 0, and use --force",
+            ),
+            Some(lost) => refuse(format!(
+                "this standby has lost parts or packs ({lost}), so objects that the primary serves would be unreadable; `holdall status` \
+                 names them. Mount any absent volume. To promote it anyway, stop the clients, wait until the lag is 0, and use --force. Then add the old primary as \
+                 the standby, which repairs them"
+            )),
+        }
     }
 
     /// Withdraws the request for a handover, and keeps the reason for the operator.

@@ -92,6 +92,26 @@ async fn the_status_names_the_newest_entry_that_the_standby_lacks_until_it_is_go
 }
 
 #[tokio::test]
+async fn the_status_names_the_fault_of_the_standby_until_it_has_none() {
+    use super::gaps::StandbyFault as F;
+    let (fixture, _) = with_trash(DAY).await;
+    take_role(&fixture.store, SiteRole::Primary, Some("http://127.0.0.1:1")).await;
+    let sites = fixture.store.sites();
+    for (fault, text) in [
+        (Some(F::Uncounted), "has not counted"),
+        (Some(F::LostParts(7)), "packs (7)"),
+        (Some(F::Uncounted), "packs (7)"),
+        (Some(F::Detached), "does not follow"),
+        (None, ""),
+    ] {
+        sites.note_fault(fault).await.unwrap();
+        sites.forget_damaged_gaps().await.unwrap();
+        let gaps = sites.site_status().await.unwrap().unwrap().gaps;
+        assert!(gaps.len() == usize::from(fault.is_some()) && gaps.concat().contains(text), "{gaps:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_damaged_row_of_a_gap_is_named_and_stops_nothing() {
     let (fixture, bucket) = with_trash(DAY).await;
     fixture.put(&bucket, "key", b"content").await;

@@ -202,8 +202,12 @@ impl Census {
 
     /// Returns the number of blobs outside the repair queue that cannot be read because volumes do not respond.
     pub(super) fn unreachable(&self) -> u64 {
-        let has_returned = self.volumes.iter().any(|volume| !volume.is_listed && volume.slot.answers());
-        self.by_copies().first().copied().filter(|_| !has_returned).unwrap_or(0)
+        self.by_copies().first().copied().filter(|_| !self.lacks_returned_volume()).unwrap_or(0)
+    }
+
+    /// Returns whether a volume responds now that this census could not list.
+    pub(super) fn lacks_returned_volume(&self) -> bool {
+        self.volumes.iter().any(|volume| !volume.is_listed && volume.slot.answers())
     }
 
     /// Returns the first of these blobs.

@@ -106,7 +106,8 @@ impl BlobMaintenance<'_> {
 
     async fn may_be_lost(self, blob: BlobId) -> Result<bool, Error> {
         let blob = self.store.local_volumes.container_of(blob).await?;
-        let is_suspect = self.store.inspection.suspect_blobs.contains(blob);
+        let suspects = &self.store.inspection.suspect_blobs;
+        let is_suspect = suspects.contains(blob) || suspects.is_queued(blob);
         // A shared database would get a statement for each part.
         if self.store.is_shared() && !is_suspect {
             return Ok(false);

@@ -1,5 +1,6 @@
 //! Redundancy of all blobs: the number of blobs for each number of copies that can be read now.
 
+use std::collections::HashSet;
 use std::sync::atomic::AtomicI64;
 use std::sync::atomic::Ordering;
 
@@ -11,6 +12,9 @@ use crate::base::Timestamp;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::RepairSummary;
+
+/// Number of damaged parts that each server keeps in memory in shared mode, about 4 MiB.
+const REMEMBERED_MAX: usize = 200_000;
 
 /// Rows read at once.
 const BATCH: usize = 4096;
@@ -114,7 +118,6 @@ impl<'a> BlobMaintenance<'a> {
             counts[replicas] = total.saturating_sub(others);
             counts
         });
-        let unreachable = census.as_ref().map_or(0, |census| census.unreachable());
         let responding = members.slots().iter().filter(|slot| slot.answers());
         let quarantined = join_all(responding.clone().map(|slot| slot.quarantined())).await;
         let last_scrub = *self.store.inspection.last_scrub.read();
@@ -124,7 +127,7 @@ impl<'a> BlobMaintenance<'a> {
         let redundancy = Redundancy {
             replicas,
             blobs_by_copies,
-            lost: queue_by_missing.iter().skip(replicas).sum::<u64>() + unreachable,
+            lost: self.lost_among(&queue_by_missing),
             misplaced_copies: census.as_ref().map_or(0, |census| census.misplaced()),
             quarantined_files: quarantined.into_iter().flatten().map(|files| files as u64).sum(),
             last_census: census.map(|census| census.began()),
@@ -138,17 +141,35 @@ impl<'a> BlobMaintenance<'a> {
         Ok(redundancy)
     }
 
+    /// Returns [`Redundancy::lost`] without asking a volume, or `None` until a census has shown what the unreachable volumes have.
+    pub(crate) async fn count_lost(self) -> Result<Option<u64>, Error> {
+        let has_all_volumes = self.store.local_volumes.members().slots().iter().all(|slot| slot.answers());
+        if !has_all_volumes && self.census().is_none_or(|census| census.lacks_returned_volume()) {
+            return Ok(None);
+        }
+        Ok(Some(self.lost_among(&self.count_repairs().await?)))
+    }
+
+    fn lost_among(self, queue_by_missing: &[u64]) -> u64 {
+        let unreachable = self.census().map_or(0, |census| census.unreachable());
+        queue_by_missing.iter().skip(self.store.replicas()).sum::<u64>() + unreachable
+    }
+
     /// Returns the number of blobs in the repair queue for each number of missing copies, which is the index.
     async fn count_repairs(self) -> Result<Vec<u64>, Error> {
-        let mut counts = Vec::new();
-        let mut after = None;
+        let (mut counts, mut queued, mut after) = (Vec::new(), HashSet::new(), None);
         loop {
             let rows = self.repairs(after, BATCH).await?;
             rows.iter()
                 .for_each(|(_, row)| census::add_count(&mut counts, usize::from(row.record.missing), 1));
-            let Some((last, _)) = rows.into_iter().last() else { return Ok(counts) };
+            if self.store.is_shared() && queued.len() < REMEMBERED_MAX {
+                queued.extend(rows.iter().map(|(_, row)| row.record.blob));
+            }
+            let Some((last, _)) = rows.into_iter().last() else { break };
             after = Some(last);
         }
+        self.store.inspection.suspect_blobs.set_queued(queued);
+        Ok(counts)
     }
 
     /// Returns the result of the last complete scrub.

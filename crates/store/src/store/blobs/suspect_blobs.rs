@@ -15,6 +15,8 @@ use crate::base::BlobId;
 #[derive(Default)]
 pub(in crate::store) struct SuspectBlobs {
     blobs: Mutex<HashSet<BlobId>>,
+    /// In shared mode, the blobs in the repair queue as of the last heartbeat. Any server may have found their damage.
+    queued: Mutex<HashSet<BlobId>>,
 }
 
 impl SuspectBlobs {
@@ -31,5 +33,15 @@ impl SuspectBlobs {
     /// Returns whether a blob is suspect.
     pub(in crate::store) fn contains(&self, blob: BlobId) -> bool {
         self.blobs.lock().contains(&blob)
+    }
+
+    /// Replaces the blobs that are known to be in the shared repair queue.
+    pub(in crate::store) fn set_queued(&self, blobs: HashSet<BlobId>) {
+        *self.queued.lock() = blobs;
+    }
+
+    /// Returns whether a blob was in the shared repair queue at the last heartbeat.
+    pub(in crate::store) fn is_queued(&self, blob: BlobId) -> bool {
+        self.queued.lock().contains(&blob)
     }
 }
