@@ -86,6 +86,11 @@ impl ArchiveScrub {
             .unwrap_or_default())
     }
 
+    /// Makes a pass due in a saved state, and keeps its findings. A restored deployment may have another archive than its original.
+    pub(super) fn make_due(saved: &[u8]) -> Vec<u8> {
+        transfer::encode(&Self { began: Timestamp::default(), ..transfer::decode(saved).unwrap_or_default() })
+    }
+
     /// Returns whether a store has an archive.
     pub const fn is_needed(store: &Store) -> bool {
         store.archive_queue().is_configured()
@@ -107,8 +112,15 @@ impl ArchiveScrub {
         scrub
     }
 
-    /// Begins a pass if one is requested or due. Returns whether one is running.
+    /// Begins a pass if one is requested or due, and tells the store of the damage so far. Returns whether a pass is running.
     pub fn begin(&mut self, store: &Store, is_requested: bool, interval: Duration) -> bool {
+        let is_running = self.begin_if_due(store, is_requested, interval);
+        let found = self.running.iter().flat_map(|(pass, _)| &pass.ids);
+        store.archive_queue().set_suspects_of_scrub(found.chain(&self.last.ids).copied().collect());
+        is_running
+    }
+
+    fn begin_if_due(&mut self, store: &Store, is_requested: bool, interval: Duration) -> bool {
         if self.running.is_some() && !is_requested {
             return true;
         }

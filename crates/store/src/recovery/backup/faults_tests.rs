@@ -4,6 +4,7 @@
 use std::cell::RefCell;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use tempfile::TempDir;
 
@@ -16,6 +17,7 @@ use crate::meta::records::Cursor;
 use crate::meta::records::Restoration;
 use crate::recovery::Recovery as _;
 use crate::recovery::rescue::RescueSources;
+use crate::s3::name::BucketName;
 use crate::store::Bucket;
 use crate::store::ChangeOrigin;
 use crate::store::NewObject;
@@ -26,6 +28,7 @@ use crate::store::fixture::Memory;
 use crate::store::fixture::always;
 use crate::store::fixture::body;
 use crate::store::fixture::name;
+use crate::sys::timer::TestClock;
 
 async fn run_moves(fixture: &Fixture) {
     for task in fixture.store.archive_queue().moves(100).await.unwrap() {
@@ -72,8 +75,7 @@ async fn a_lost_retrieved_copy_is_rescued_from_the_archive() {
 
 /// Makes a backup with archived content, and returns its error.
 async fn back_up(fixture: &Fixture, folder: &TempDir) -> Option<String> {
-    let target =
-        BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() };
+    let target = target_in(folder);
     let options = BackupOptions { includes_archived: Some(true), ..BackupOptions::default() };
     let backups = fixture.store.backups();
     backups.run(&backups.request(&target, options).await.unwrap(), &Unthrottled).await.unwrap();
@@ -113,4 +115,56 @@ async fn a_resumed_restore_tries_the_parts_again_that_it_has_skipped() {
     std::fs::write(&slice, sound).unwrap();
     new.store.backups().restore_all(&repository, &manifest, None).await.unwrap();
     assert!(new.get(&bucket, "key").await.unwrap() == body(1, LARGE));
+}
+
+/// Makes a backup with a retention, and returns its id.
+async fn back_up_keeping(fixture: &Fixture, target: &BackupTarget, keep: u32) -> String {
+    let (backups, options) =
+        (fixture.store.backups(), BackupOptions { keep: Some(keep), ..BackupOptions::default() });
+    backups.run(&backups.request(target, options).await.unwrap(), &Unthrottled).await.unwrap();
+    let plan = backups.plans().await.unwrap().remove(0);
+    assert_eq!(plan.error(), None);
+    plan.last.unwrap().id
+}
+
+fn target_in(folder: &TempDir) -> BackupTarget {
+    BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() }
+}
+
+#[tokio::test]
+async fn retention_spares_a_backup_until_its_restore_has_ended() {
+    let (fixture, folder) = (with_keys(Fixture::new(1, 1)), tempfile::tempdir().unwrap());
+    let (target, bucket) = (target_in(&folder), fixture.bucket("bucket").await);
+    fixture.put(&bucket, "key", &body(1, LARGE)).await;
+    let good = back_up_keeping(&fixture, &target, 1).await;
+    fixture.delete(&bucket, "key").await;
+    fixture.reclaim_all().await;
+    let [name, into] = ["bucket", "restored"].map(|name| BucketName::new(name).unwrap());
+    fixture.store.backups().start_restore((&target, None), &name, Some(&into)).await.unwrap();
+    back_up_keeping(&fixture, &target, 1).await;
+    fixture.store.finish_restores().await.unwrap();
+    let restored = fixture.store.buckets().get(&into).await.unwrap().unwrap();
+    assert!(fixture.get(&restored, "key").await.unwrap() == body(1, LARGE));
+    back_up_keeping(&fixture, &target, 1).await;
+    assert!(!open(&folder, None).await.unwrap().backup_ids().await.unwrap().contains(&good));
+}
+
+#[tokio::test]
+async fn archived_content_that_is_deleted_under_a_slow_clock_stays_as_long_as_its_backup() {
+    const DAY: Duration = Duration::from_secs(86_400);
+    let Some(clock) = TestClock::take() else { return };
+    let ((fixture, bucket, remote), folder) = (with_archived(1).await, tempfile::tempdir().unwrap());
+    let (target, archive) = (target_in(&folder), fixture.store.archive_queue());
+    back_up_keeping(&fixture, &target, 2).await;
+    clock.set_wall_error(-3 * DAY.as_millis() as i64);
+    fixture.delete(&bucket, "0").await;
+    clock.set_wall_error(0);
+    for (keep, is_kept) in [(2, true), (1, false)] {
+        back_up_keeping(&fixture, &target, keep).await;
+        for (key, task) in archive.discards(None, 10).await.unwrap() {
+            archive.discard(&key, &task, fixture.store.now()).await.unwrap();
+        }
+        assert_eq!(!remote.objects.lock().is_empty(), is_kept);
+        clock.advance(2 * DAY);
+    }
 }

@@ -25,6 +25,7 @@ use crate::base::BlobId;
 use crate::base::Timestamp;
 use crate::meta::keys;
 use crate::meta::records::BackupPlan;
+use crate::recovery::Recovery as _;
 use crate::recovery::RecoveryError;
 use crate::recovery::backup::catalog::BackupManifest;
 use crate::recovery::backup::repository::Repository;
@@ -46,8 +47,8 @@ struct UsedFiles {
 }
 
 impl Repository {
-    /// Deletes the backups that a plan does not keep, and then unused files. Returns the earliest time of the others, or 0 if their
-    /// dates are out of order, or if deletions are suspended.
+    /// Deletes the backups that neither a plan keeps nor a restore reads, and then unused files. Returns the earliest time of the
+    /// others, or 0 if their dates are out of order, or if deletions are suspended.
     /// No backup may be running.
     pub(super) async fn prune(&self, plan: &BackupPlan, store: &Store) -> Result<Timestamp, RecoveryError> {
         if plan.unconfirmed.is_some() {
@@ -65,7 +66,9 @@ impl Repository {
                 manifest => backups.push(manifest?),
             }
         }
-        let (kept, mut old) = (retention::kept(plan, &backups), Vec::new());
+        let restored = store.restores().backups_in_use().await?;
+        let (mut kept, mut old) = (retention::kept(plan, &backups), Vec::new());
+        kept.extend((0..backups.len()).filter(|at| restored.contains(&backups[*at].summary.id)));
         old.extend(
             (0..backups.len()).filter(|at| !kept.contains(at)).map(|at| backups[at].summary.id.clone()),
         );

@@ -113,7 +113,8 @@ impl Backups<'_> {
                 "the storage has a part of the backup {begun}; name that one with --id, or use new storage"
             )),
             None if (RowWriter { store: self.store }).has_been_used().await? => refuse(
-                "a server has used this storage; restore into new directories, or into an empty database and part store",
+                "a server has used this storage; restore into new directories, or into an empty database and part store. If nothing \
+                 was stored there, you can empty these instead",
             ),
             None => {
                 self.store.put_row(recovery::unfinished_restore(), &Cursor { position: id.into() }).await?;

@@ -47,8 +47,11 @@ impl Backups<'_> {
         oldest: Timestamp,
         newest: Timestamp,
     ) -> Result<(), Error> {
-        let span = BackupSpan { target: repository.location.clone(), oldest, newest };
-        self.store.put_row(SystemRow::BackupSpan.key(&repository.salt), &span).await
+        let row = SystemRow::BackupSpan.key(&repository.salt);
+        if let Some(earlier) = self.store.metadata.get::<BackupSpan>(&row).await? {
+            self.store.archive_queue().correct_releases(&earlier).await?;
+        }
+        self.store.put_row(row, &BackupSpan { target: repository.location.clone(), oldest, newest }).await
     }
 
     /// Gives a span to the backups that only their plan protects: those of an earlier format, or of this site as a standby.

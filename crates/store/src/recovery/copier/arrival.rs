@@ -11,6 +11,7 @@ use crate::meta::keys::trash;
 use crate::meta::records::DuePass;
 use crate::meta::records::Job;
 use crate::meta::records::ReplicationState;
+use crate::recovery::archive_scrub::ArchiveScrub;
 use crate::store::Error;
 use crate::store::Store;
 
@@ -61,6 +62,14 @@ impl CopyArrival {
             && let Ok(Some(job)) = store.job_state().load(SCRUB).await
         {
             transaction.put(keys::job(SCRUB), &Job { cursor: Vec::new(), last_finished: None, ..job });
+        }
+        if self.copy == CopyKind::Backup
+            && let Ok(Some(job)) = store.job_state().load(ArchiveScrub::JOB).await
+        {
+            transaction.put(
+                keys::job(ArchiveScrub::JOB),
+                &Job { cursor: ArchiveScrub::make_due(&job.cursor), ..job },
+            );
         }
         match self.rebuilds(DataRow::Event.kind()) {
             true => store.job_state().continue_sequencers(&mut transaction, self.last_sequencer).await?,

@@ -32,3 +32,21 @@ async fn a_restore_forgets_the_scrub_of_other_disks_and_keeps_its_rate() {
         assert_eq!(jobs.load(SCRUB).await.unwrap(), Some(expected));
     }
 }
+
+#[tokio::test]
+async fn a_restore_makes_the_scrub_of_the_archive_due() {
+    let (fixture, week) =
+        (crate::store::fixture::Fixture::new(1, 1), std::time::Duration::from_secs(7 * 86_400));
+    let (store, mut scrub) = (&fixture.store, ArchiveScrub::default());
+    while scrub.begin(store, false, week) {
+        scrub.advance(store, &crate::store::Unthrottled).await.unwrap();
+    }
+    let cursor = crate::meta::transfer::encode(&scrub);
+    let job = Job { cursor, rate_bytes_per_second: 0, paused: false, last_finished: None };
+    store.job_state().save(ArchiveScrub::JOB, &job).await.unwrap();
+    for (copy, is_due) in [(CopyKind::Standby, false), (CopyKind::Backup, true)] {
+        let arrival = CopyArrival::complete(copy, 0).rebuild(store).await.unwrap();
+        assert!(store.try_commit(arrival).await.unwrap());
+        assert_eq!(ArchiveScrub::saved(store).await.unwrap().begin(store, false, week), is_due);
+    }
+}

@@ -114,6 +114,24 @@ async fn a_version_that_the_archive_has_lost_replaces_no_object() {
 }
 
 #[tokio::test]
+async fn a_version_in_which_the_scrub_has_found_damage_replaces_no_object() {
+    let (fixture, bucket, remote) = with_archived_object().await;
+    fixture.put(&bucket, "key", b"sound").await;
+    if let Some(slice) = remote.objects.lock().values_mut().max_by_key(|file| file.len()) {
+        *slice = [&[!slice[0]], &slice[1..]].concat().into();
+    }
+    let (store, mut scrub) = (&fixture.store, crate::recovery::archive_scrub::ArchiveScrub::default());
+    scrub.begin(store, true, DAY);
+    while scrub.begin(store, false, DAY) {
+        scrub.advance(store, &Unthrottled).await.unwrap();
+    }
+    let entries = store.trash().list(bucket.record.id, "", None, 1).await.unwrap();
+    let refusal = store.restores().restore_entry(&bucket, &entries[0].name).await.unwrap_err();
+    assert!(refusal.to_string().contains("its content is damaged"), "{refusal}");
+    assert_eq!(fixture.get(&bucket, "key").await.unwrap(), b"sound");
+}
+
+#[tokio::test]
 async fn writes_to_its_key_do_not_hold_up_the_expiry_of_an_archived_entry() {
     let (fixture, bucket, _) = with_archived_object().await;
     fixture.delete(&bucket, "key").await;

@@ -48,6 +48,9 @@ pub struct RestoreScope {
     pub target: Arc<Bucket>,
     pub prefix: String,
     pub to: Timestamp,
+    /// `true` if an earlier restore began at that time. It has taken changes with a date in the future for later ones, although a
+    /// fast clock had made them before.
+    pub(super) is_undo: bool,
     /// Start of the restore, after which the changes of clients stay. A preview has none.
     pub(super) started: Option<RestoreStart>,
     pub(super) rules: ExpiryRules,
@@ -260,12 +263,16 @@ impl Restores<'_> {
         let live = self.store.objects().all_versions(scope.source, key).await?;
         let (mut changes, mut after) =
             (LaterChanges::default(), Some(trash::entries_until(scope.source, key, scope.to)));
+        let is_earlier = |time: Timestamp| time <= scope.to || scope.is_undo && time > self.store.now();
         while after.is_some() {
             let entries = self.store.trash().scan(trash::entries_of(scope.source, key), after, PAGE).await?;
             after = entries.get(PAGE - 1).map(|last| last.name.entry());
-            entries.into_iter().for_each(|entry| changes.add(entry));
+            entries
+                .into_iter()
+                .filter(|entry| !is_earlier(entry.name.id.at))
+                .for_each(|entry| changes.add(entry));
         }
-        let (past, target) = (changes.undo(&live, scope.to), &scope.target.record);
+        let (past, target) = (changes.undo(&live, is_earlier), &scope.target.record);
         let now = match target.id == scope.source {
             true => live,
             false => self.store.objects().all_versions(target.id, key).await?,

@@ -67,6 +67,20 @@ impl Restores<'_> {
         Ok(self.store.metadata.get::<RestoreTask>(&recovery::restore(id)).await?.map(|row| row.record))
     }
 
+    /// Returns the ids of the backups that unfinished restores read.
+    pub(in crate::recovery) async fn backups_in_use(self) -> Result<Vec<String>, Error> {
+        let backup = |(_, task): (String, RestoreTask)| match task.source {
+            RestoreSource::Backup { backup, .. } if task.ended.is_none() => Some(backup),
+            _ => None,
+        };
+        Ok(self.list().await?.into_iter().filter_map(backup).collect())
+    }
+
+    /// Returns whether a restore of a bucket to this time undoes an earlier one.
+    async fn is_undo(self, bucket: BucketId, to: Timestamp) -> Result<bool, Error> {
+        Ok(self.list().await?.iter().any(|(_, task)| task.bucket_id == bucket && task.started == to))
+    }
+
     /// Refuses a restore into a bucket that another one is changing.
     pub(in crate::recovery) async fn check_idle(self, bucket: &str) -> Result<(), RecoveryError> {
         match self.list().await?.into_iter().find(|(_, task)| task.bucket == bucket && task.ended.is_none()) {
@@ -183,6 +197,7 @@ impl Restores<'_> {
             target,
             prefix: prefix.clone(),
             to: *to,
+            is_undo: self.is_undo(*source, *to).await?,
             started: Some(RestoreStart { at: task.started, marks_entries: task.marks_entries }),
         };
         self.end_shares_since_start(&scope, task.started).await?;

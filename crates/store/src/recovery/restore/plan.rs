@@ -52,15 +52,19 @@ impl LaterChanges {
         }
     }
 
-    /// Returns the versions at the time `at`, oldest first. `live` are those that exist now.
-    pub(super) fn undo(mut self, live: &[Object], at: Timestamp) -> Vec<PastVersion> {
+    /// Returns the versions at the time of the restore, oldest first. `live` are those that exist now.
+    pub(super) fn undo(
+        mut self,
+        live: &[Object],
+        is_earlier: impl Fn(Timestamp) -> bool,
+    ) -> Vec<PastVersion> {
         for version in live {
             let changes = self.0.entry(identity(version.record.head.version)).or_default();
             changes.content.get_or_insert_with(|| Some(version.clone()));
         }
         let past = |FirstChanges { metadata, content }| {
             let source: Object =
-                content.flatten().filter(|source: &Object| source.record.head.modified <= at)?;
+                content.flatten().filter(|source: &Object| is_earlier(source.record.head.modified))?;
             let record = with_metadata(source.record.clone(), metadata.as_ref().unwrap_or(&source.record));
             Some(PastVersion { record, source })
         };

@@ -158,8 +158,8 @@ impl Restores<'_> {
         }
         let rules = ExpiryRules::of(self.store, rules);
         let target = Arc::new(Bucket { revision: 0, record: target });
-        let scope =
-            RestoreScope { source: past.id, target, prefix: prefix.clone(), to: *to, started: None, rules };
+        let (prefix, is_undo) = (prefix.clone(), self.is_undo(past.id, *to).await?);
+        let scope = RestoreScope { source: past.id, target, prefix, to: *to, is_undo, started: None, rules };
         Ok(CheckedRestore { scope, creates, notes, past })
     }
 

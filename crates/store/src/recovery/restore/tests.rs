@@ -41,6 +41,7 @@ use crate::store::trash::tests::with_trash;
 use crate::store::trash::undo::PastVersion;
 use crate::store::trash::undo::RestoreAction;
 use crate::store::trash::undo::RestoreStart;
+use crate::sys::timer::TestClock;
 
 const KEYS: [&str; 2] = ["a", "a/b"];
 
@@ -400,3 +401,24 @@ async fn the_restore_of_an_entry_says_whether_a_lifecycle_rule_can_delete_it_aga
 
 #[path = "archived_tests.rs"]
 mod archived;
+
+#[tokio::test]
+async fn the_undo_of_a_restore_brings_back_what_was_written_under_a_fast_clock() {
+    let Some(clock) = TestClock::take() else { return };
+    for versioning in [None, Some(Versioning::Enabled)] {
+        let (fixture, mut bucket) = with_trash(DAY).await;
+        if let Some(versioning) = versioning {
+            bucket = set(&fixture, &bucket, versioning).await;
+        }
+        fixture.put(&bucket, "old", b"first").await;
+        clock.set_wall_error(3 * 3_600_000);
+        fixture.put(&bucket, "old", b"second").await;
+        fixture.put(&bucket, "new", b"new").await;
+        clock.set_wall_error(0);
+        restore(&fixture, moment(&fixture).await).await;
+        moment(&fixture).await;
+        restore(&fixture, last_restore(&fixture).await.started).await;
+        assert_eq!(fixture.get(&bucket, "old").await.unwrap(), b"second", "{versioning:?}");
+        assert_eq!(fixture.get(&bucket, "new").await.unwrap(), b"new", "{versioning:?}");
+    }
+}

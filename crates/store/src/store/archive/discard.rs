@@ -45,6 +45,28 @@ impl<'a> ArchiveQueue<'a> {
         self.store.metadata.scan(SystemRow::BackupSpan.row(), None, super::BATCH).await
     }
 
+    /// Gives the present date to the tasks that a slow clock has dated before a backup which they follow. Only the revision of the
+    /// span shows that order, so this must precede its next write.
+    pub(crate) async fn correct_releases(self, span: &Stored<BackupSpan>) -> Result<(), Error> {
+        let (now, newest, mut after) = (self.store.now(), span.record.newest, None);
+        if now < newest {
+            // The present date would be too early as well.
+            return Ok(());
+        }
+        loop {
+            let tasks = self.discards(after, super::BATCH).await?;
+            after = tasks.get(super::BATCH - 1).map(|(key, _)| key.clone());
+            for (key, task) in tasks {
+                if task.revision > span.revision && task.record.at.plus(CLOCK_MARGIN) < newest {
+                    self.store.replace_row(key, Some(task.revision), &ArchiveDeleteTask { at: now }).await?;
+                }
+            }
+            if after.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
     /// Returns whether a backup may reference the files of a task.
     async fn is_backed_up(self, id: BlobId, task: &Stored<ArchiveDeleteTask>) -> Result<bool, Error> {
         let (spans, released) = (self.backup_spans().await?, task.record.at);

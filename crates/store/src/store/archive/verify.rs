@@ -16,13 +16,17 @@ use crate::sys::timer;
 /// Maximum number of suspect versions in memory.
 const SUSPECTS_MAX: usize = 1000;
 
-/// Ids of the archived versions whose reads have found damage.
+/// Ids of the archived versions in which damage was found.
 #[derive(Default)]
-pub(in crate::store) struct SuspectArchived(Mutex<BTreeSet<BlobId>>);
+pub(in crate::store) struct SuspectArchived {
+    /// Those of reads, until the scrub takes them.
+    of_reads: Mutex<BTreeSet<BlobId>>,
+    of_scrub: Mutex<BTreeSet<BlobId>>,
+}
 
 impl SuspectArchived {
     pub(in crate::store) fn insert(&self, id: BlobId) {
-        let mut ids = self.0.lock();
+        let mut ids = self.of_reads.lock();
         if ids.len() < SUSPECTS_MAX {
             ids.insert(id);
         }
@@ -39,7 +43,18 @@ impl ArchiveQueue<'_> {
 
     /// Returns the versions whose reads have found damage since the last call.
     pub(crate) fn take_suspects(self) -> BTreeSet<BlobId> {
-        std::mem::take(&mut *self.store.inspection.suspect_archived.0.lock())
+        std::mem::take(&mut *self.store.inspection.suspect_archived.of_reads.lock())
+    }
+
+    /// Replaces the versions that the scrub has found damaged, or has yet to examine.
+    pub(crate) fn set_suspects_of_scrub(self, ids: BTreeSet<BlobId>) {
+        *self.store.inspection.suspect_archived.of_scrub.lock() = ids;
+    }
+
+    /// Returns whether a version must be read completely before it is trusted.
+    pub(in crate::store) fn is_suspect(self, id: BlobId) -> bool {
+        let SuspectArchived { of_reads, of_scrub } = &*self.store.inspection.suspect_archived;
+        [of_reads, of_scrub].iter().any(|ids| ids.lock().contains(&id))
     }
 
     /// Verifies the tail of a part file, and each slice: completely, or only its last block.
