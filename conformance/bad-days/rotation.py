@@ -158,7 +158,8 @@ def obstacles(_: None) -> None:
         place.server.stop()
         if os.geteuid() == 0:
             true("another user" in place.type(f"chown -R nobody $VOLUMES; {ROTATE}", code=1), "the owner")
-            for command in ("deployment-key give-up --yes", "metadata adopt --yes --from disk1", "metadata rebuild --yes --force"):
+            for command in ("deployment-key give-up --yes", "metadata adopt --yes --from disk1", "metadata rebuild --yes --force",
+                            "serve --trial"):
                 true("another user" in place.type(f"holdall {command} $VOLUMES", code=1), command)
             place.type('rm disk1/lock; holdall check $VOLUMES; test -z "$(find $VOLUMES -user root)"')
 

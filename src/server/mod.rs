@@ -185,6 +185,7 @@ pub fn start_serving(config: &Config) -> Result<(RunningServer, StartupBanner), 
 pub(crate) fn start_trial(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
     check_exists(config)?;
     if !config.storage.engines.are_distributed() {
+        ownership::check_user(&config.storage.volumes)?;
         observe::check_trial(&config.storage.volumes)?;
     }
     // A trial can run beside the real server. It is only for the operator, so it sends no mail and offers no sign-in or sync.

@@ -14,7 +14,7 @@ const FILES_OF_SERVER: [&str; 2] = ["meta/CURRENT", "holdall-volume.json"];
 /// Name of the file that locks a volume.
 const LOCK: &str = "lock";
 
-/// Refuses root on the volumes of another user. Every command calls this before it opens volumes for writing; a server does not.
+/// Refuses root on the volumes of another user. Every command and a trial call this before they open volumes for writing; a server does not.
 pub(crate) fn check_user(volumes: &[PathBuf]) -> Result<(), Error> {
     let evidence = evidence_of_user(volumes);
     let Some(path) = evidence.iter().find(|path| would_lock_out_owner(path)) else { return Ok(()) };

@@ -53,3 +53,12 @@ fn the_endpoint_and_the_admin_listener_must_belong_to_one_deployment() {
     let objects = import("--objects-only");
     assert!(objects.err.contains("confirm with --yes"), "{objects:?}");
 }
+
+#[test]
+fn a_server_is_not_its_own_source() {
+    let server = Process::start(1, &[]);
+    let url = format!("http://{}", server.address);
+    let arguments = ["import", &url, "--endpoint", &url, "--yes", "--access-key", "environment"];
+    let refused = output_of(&mut server.command(&arguments));
+    assert!(refused.code == 1 && refused.err.contains("is this server"), "{refused:?}");
+}

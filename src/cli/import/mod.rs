@@ -223,6 +223,9 @@ impl Sides {
         let bandwidth = Rc::new(Bandwidth::default());
         bandwidth.limit(limit);
         let source = match self.source.as_slice() {
+            [url] if url.trim_end_matches('/') == endpoint.trim_end_matches('/') => {
+                bail!("{url} is this server; name the old server, or set --endpoint")
+            }
             [url] if url.contains("://") => Source::Server(self.server(url, &clock).await?),
             folders => Source::Disks(disks(folders)?),
         };

@@ -247,7 +247,8 @@ impl RebalanceJob {
                 }
                 _ => (
                     "moved",
-                    "check that the server's user can read them, and that the other volumes can be written",
+                    "check that the server's user can read them, and that the other volumes can be written. If they belong to lost \
+                     objects, restore or delete those",
                 ),
             };
             format!("files cannot be {action} from {path}, which is being drained; {advice}")

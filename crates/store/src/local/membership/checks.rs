@@ -30,7 +30,10 @@ impl Membership {
             let other = slot.path();
             let reason = match other == path {
                 true if replaced == Some(slot.id()) => continue,
-                true => format!("{} is there", slot.id()),
+                true => format!(
+                    "the volume {} is there, or belongs there; to put a new disk in its place, use `holdall volume replace`",
+                    slot.id()
+                ),
                 false if path.starts_with(other) => format!("it lies within the volume {}", other.display()),
                 false if other.starts_with(path) => format!("the volume {} lies within it", other.display()),
                 false => continue,
