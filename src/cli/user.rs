@@ -74,7 +74,7 @@ repeat the command.
 Examples:
   holdall user hand-over alice --to bob")]
     HandOver {
-        /// Name of the user who owns the files, or the bucket of a home that was handed over and has lost its owner
+        /// Name of the user who owns the files, or the bucket of a home whose owner was deleted
         name: String,
         /// Name of the new owner
         #[arg(long, value_name = "USER")]
@@ -129,9 +129,9 @@ pub(super) fn run(args: &UserArgs) -> anyhow::Result<()> {
         Command::HandOver { name, to, confirmation } => {
             confirmation.ask("hand over", || {
                 let heir = arn_of(&mut remote, &account, to)?;
-                // The name can be that of a home without an owner.
-                if remote.get::<Bucket>(&format!("/admin/v1/buckets/{}", encoded(name))).is_err() {
-                    arn_of(&mut remote, &account, name)?;
+                if let Err(error) = arn_of(&mut remote, &account, name) {
+                    remote.get::<Bucket>(&format!("/admin/v1/buckets/{}", encoded(name))).map_err(|_| error)?;
+                    return Ok(format!("If the bucket {name} is a home without an owner, this gives it to {heir}."));
                 }
                 Ok(format!("This gives any files of {name} to {heir}, and deletes the links that {name} made to them."))
             })?;
@@ -146,7 +146,9 @@ pub(super) fn run(args: &UserArgs) -> anyhow::Result<()> {
         Command::Delete { name, force, confirmation } => {
             confirmation.ask("delete", || {
                 let keys = if *force { " with its keys" } else { "" };
-                Ok(format!("This deletes the user {}{keys}.", arn_of(&mut remote, &account, name)?))
+                Ok(format!(
+                    "This deletes the user {}{keys}. Its shares and links are revoked, and a home is left without an owner unless you \
+                     run `holdall user hand-over` first.", arn_of(&mut remote, &account, name)?))
             })?;
             remote
                 .delete(&format!("/admin/v1/users/{}", encoded(name)), &format!("{account}&force={force}"))?;

@@ -285,6 +285,25 @@ async function renewal(visitor) {
 }
 
 /** @param {Visitor} visitor */
+async function suspension(visitor) {
+  const { server, page } = visitor;
+  const ann = await actor(server, "Ann");
+  const bo = await actor(server, "Bo", ann.home);
+  await ann.put("Work/plan");
+  const share = await ann.share("Work/", bo.name, { may_publish: true });
+  await bo.link("Work/plan", "read");
+  await ann.share("Work/", bo.name, { may_publish: false });
+  await visitor.signInAs(bo);
+  await visitor.click("My links");
+  await page.locator("tr", { hasText: "plan" }).getByText("Suspended").waitFor();
+  await visitor.picture("suspended-link");
+  await ann.ask("shares", { key: "Work/", ...share }, "DELETE");
+  await ann.share("Work/", bo.name, { may_publish: true });
+  await page.reload();
+  await page.locator("tr", { hasText: "plan" }).getByText("No longer valid").waitFor();
+}
+
+/** @param {Visitor} visitor */
 async function temporary({ server }) {
   const ann = await actor(server, "Ann");
   const bo = await actor(server, "Bo", ann.home);
@@ -310,4 +329,5 @@ export const checks = [
   ["notices are coalesced, and blocked senders cause none", notices],
   ["a subfolder of a team folder has members of its own", asAdministrator(subfolder)],
   ["links that a new password has ended are renewed together", renewal],
+  ["the link of a recipient is suspended without the permission to publish, and revoked with the share", suspension],
 ];

@@ -35,6 +35,8 @@ pub enum CredentialSource {
     LinkPassword { link: String, fingerprint: u64 },
     /// The bucket of a share link.
     Bucket { name: String, id: BucketId },
+    /// The shares that allowed a recipient or member to create a link. One of them must still exist.
+    Shares { ids: Vec<String> },
 }
 
 /// Kind of an entity in a [`CredentialSource`].

@@ -91,7 +91,7 @@ async fn about(
 ) -> Result<Reply, Error> {
     let FileSubject { bucket, key, keys, id, recursive } = &subject;
     match (method, name) {
-        ("POST", "versions") => return Ok(reply(&json!({ "versions": files.versions(bucket, key).await? }))),
+        ("POST", "versions") => return Ok(reply(&json!(files.versions(bucket, key).await?))),
         ("POST", "shares") => {
             return Ok(reply(&json!({ "shares": files.recipients(bucket, key, *recursive).await? })));
         }

@@ -27,6 +27,7 @@ use crate::iam::share_link::ShareLinkInfo;
 use crate::iam::share_link::ShareLinkSettings;
 use crate::iam::share_link::SharedResource;
 use crate::iam::share_link::link_ended;
+use crate::ops::LinkStanding;
 use crate::s3::date::iso;
 use crate::s3::date::parse_iso;
 use crate::s3::error::Error;
@@ -170,9 +171,14 @@ async fn describe_all(call: &Call<'_>, links: &[ShareLinkInfo]) -> Result<Vec<Va
     let mut described = Vec::with_capacity(links.len());
     for info in links {
         let mut link = describe(info);
-        link["revoked"] = call.service.iam().is_link_revoked(&info.id).await?.into();
-        if Box::pin(call.service.is_link_out_of_reach(&call.context, &info.link)).await? {
-            (link["out_of_reach"], link["revoked"], link["token"]) = (true.into(), true.into(), Value::Null);
+        let is_revoked = call.service.iam().is_link_revoked(&info.id).await?;
+        link["revoked"] = is_revoked.into();
+        let standing = Box::pin(call.service.link_standing(&call.context, info)).await?;
+        if standing != LinkStanding::Valid {
+            (link["revoked"], link["suspended"]) = (true.into(), (!is_revoked).into());
+        }
+        if standing == LinkStanding::OutOfReach {
+            (link["out_of_reach"], link["token"]) = (true.into(), Value::Null);
             // Administrators still see the key.
             if info.token.is_some() {
                 link["key"] = "".into();
@@ -217,7 +223,7 @@ const fn access_name(access: SharedAccess) -> &'static str {
 async fn visited(call: &Call<'_>, visit: &Visit) -> Result<Option<ShareLinkInfo>, Error> {
     let service = call.service.iam();
     let info = service.open_share_link(&visit.token).await?.ok_or_else(link_ended)?;
-    if Box::pin(call.service.is_link_out_of_reach(&call.context, &info.link)).await? {
+    if Box::pin(call.service.link_standing(&call.context, &info)).await? != LinkStanding::Valid {
         return Err(link_ended());
     }
     let Some(hash) = &info.link.password else { return Ok(Some(info)) };

@@ -15,10 +15,12 @@ use super::IamService;
 use super::Name;
 use super::compromise;
 use super::document::limit_exceeded;
+use super::entity::Entity as _;
 use super::home;
 use super::login;
 use super::share::ATTEMPTS_MAX;
 use super::share_link;
+use super::transaction::IamTransaction;
 use super::transaction::no_such;
 use crate::base::AccountId;
 use crate::base::BucketId;
@@ -29,6 +31,8 @@ use crate::store::Transaction;
 use crate::store::UpdateError;
 use crate::store::file_keys;
 use crate::store::identity_keys;
+use crate::store::records::Bucket;
+use crate::store::records::BucketFiles;
 use crate::store::records::Compromise;
 use crate::store::records::FileShare;
 use crate::store::records::Login;
@@ -53,6 +57,25 @@ impl IamService {
         Ok(self.record::<Compromise>(&identity_keys::handed_over_home(account, home)).await?.is_some())
     }
 
+    /// Refuses a bucket unless it is a home of this account that no user was given. This reads the logins of all its users.
+    async fn require_orphaned_home(&self, account: AccountId, bucket: &Bucket) -> Result<(), Error> {
+        let (name, files) =
+            (&bucket.name, bucket.shared::<BucketFiles>().map_err(crate::store::Error::from)?);
+        if !files.is_some_and(|files| files.is_net_disk && files.team.is_none())
+            || self.canonical_id(account).await?.is_none_or(|id| *id != bucket.owner)
+        {
+            return Err(Error::with(
+                ErrorCode::NoSuchEntity,
+                format!("{name} is neither a user nor a home of this account."),
+            ));
+        }
+        let mut has_user = false;
+        let visit = |_: &_, login: Login| has_user |= login.home.is_some_and(|home| home.bucket == *name);
+        self.for_each_row(identity_keys::logins(account), visit).await?;
+        let message = format!("{name} is the home of a user who still exists. Name that user.");
+        if has_user { Err(Error::with(ErrorCode::InvalidInput, message)) } else { Ok(()) }
+    }
+
     /// Returns the buckets of the home of a user, and of the homes that were handed over to it.
     pub(super) async fn owned_homes(&self, account: AccountId, user_id: &str) -> Result<Vec<String>, Error> {
         let login = self.record::<Login>(&identity_keys::login(account, user_id)).await?;
@@ -65,8 +88,8 @@ impl IamService {
     }
 }
 
-/// Gives the heir all homes that a user owns. Returns their buckets. `from` can also be the bucket of a home that was handed over,
-/// and whose ownership has ended with that owner or with a deletion of the bucket.
+/// Gives the heir all homes that a user owns. Returns their buckets. `from` can also be the bucket of a home without an owner:
+/// that user was deleted, or the bucket was deleted and restored after a handover.
 pub async fn hand_over(call: &IamContext<'_>, from: &Name, to: &Name) -> Result<Vec<String>, Error> {
     let (service, mut handed) = (call.service, Vec::new());
     let (heir, login) = login::find(&mut call.begin(), to).await?;
@@ -74,13 +97,23 @@ pub async fn hand_over(call: &IamContext<'_>, from: &Name, to: &Name) -> Result<
         let message = format!("The user {to} must be enabled and have a home to take over files.");
         return Err(Error::with(ErrorCode::InvalidInput, message));
     }
-    if service.is_handed_over(call.account, from).await? {
-        let bucket =
-            service.store.buckets().get_by_name(from).await?.ok_or_else(|| no_such("bucket", from))?;
+    let is_handed_over = service.is_handed_over(call.account, from).await?;
+    if is_handed_over || service.entity::<User>(call.account, from).await?.is_none() {
+        let missing = || no_such(if is_handed_over { "bucket" } else { User::KIND }, from);
+        let bucket = service.store.buckets().get_by_name(from).await?.ok_or_else(missing)?;
+        service.require_orphaned_home(call.account, &bucket.record).await?;
         service.store.sharing().enable(&bucket).await.map_err(UpdateError::into_store_error)?;
         HomeTransfer { call, former: &heir, heir: &heir, name: from, bucket: bucket.record.id }
             .add_owner()
             .await?;
+        if !is_handed_over {
+            call.change(async |transaction| {
+                transaction.find::<User>(to).await?;
+                record_handover(transaction, from);
+                Ok(())
+            })
+            .await?;
+        }
         call.context.entry(ACTION, &format!("arn:aws:s3:::{from} {to}")).changed();
         return Ok(vec![from.to_string()]);
     }
@@ -114,6 +147,12 @@ pub async fn hand_over(call: &IamContext<'_>, from: &Name, to: &Name) -> Result<
         return Err(Error::with(ErrorCode::NoSuchEntity, message));
     }
     Ok(handed)
+}
+
+/// Keeps setup files from giving a home to its former owner again.
+fn record_handover(transaction: &mut IamTransaction<'_>, home: &str) {
+    let (account, now) = (transaction.call.account, transaction.call.service.clock.now());
+    transaction.put_row(identity_keys::handed_over_home(account, home), &Compromise(now));
 }
 
 /// Keeps the files from before the handover of a home from giving secrets to a name. Its entry is refused, so they would work
@@ -246,10 +285,7 @@ impl HomeTransfer<'_> {
                 login::put(transaction, &user.id, &login);
             }
             transaction.delete(row(&user));
-            transaction.put_row(
-                identity_keys::handed_over_home(call.account, self.name),
-                &Compromise(call.service.clock.now()),
-            );
+            record_handover(transaction, self.name);
             share_link::delete_all(transaction, &user, Some(self.name)).await
         });
         links.await?.abort_uploads(call.service).await

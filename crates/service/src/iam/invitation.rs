@@ -232,6 +232,17 @@ fn remove(transaction: &mut IamTransaction<'_>, id: &str) {
     transaction.delete(identity_keys::invitation_state(transaction.call.account, id));
 }
 
+/// Deletes the invitations for a name that its user gives up. Otherwise a spare one would work again.
+pub(super) async fn delete_for(transaction: &mut IamTransaction<'_>, name: &str) -> Result<(), Error> {
+    let all = identity_keys::invitations(transaction.call.account);
+    for (key, invitation) in transaction.scan::<Invitation>(all, INVITATIONS_MAX).await? {
+        if invitation.name.is_some_and(|invited| invited.eq_ignore_ascii_case(name)) {
+            remove(transaction, &identity_keys::names(&key).concat());
+        }
+    }
+    Ok(())
+}
+
 /// Deletes the invitations that derive from the user with this unique id and this ARN.
 pub(super) async fn delete_all(
     transaction: &mut IamTransaction<'_>,
@@ -389,6 +400,9 @@ pub async fn register_with(
                 // Another person may have used it meanwhile.
                 transaction.read::<Invitation>(identity_key(code)?).await?.ok_or_else(ended)?;
                 remove(transaction, &id::of_secret(code));
+                if let Some(name) = invited {
+                    delete_for(transaction, name).await?;
+                }
                 give(transaction, &mut user, invitation).await?;
                 invitation.has_home.then_some(invitation.quota)
             }

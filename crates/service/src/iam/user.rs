@@ -159,6 +159,7 @@ pub async fn update(
                 transaction.require_absent::<User>(new).await?;
                 transaction.delete(User::KEY(call.account, &old));
                 compromise::record_former_name(transaction, &user.id, &old);
+                super::invitation::delete_for(transaction, &old).await?;
                 attachment::rename(transaction, &user, &old, new).await?;
                 rename_in_groups(transaction, &user, &old).await?;
                 access_key::rename(transaction, &old, new).await?;
@@ -226,6 +227,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
         }
         let links = share_link::delete_all(transaction, &user, None).await?;
         share::delete_all(transaction, &user.id).await?;
+        super::invitation::delete_for(transaction, name).await?;
         profile::follow(transaction, name, None).await?;
         transaction.delete(identity_keys::sessions(account, &user.id));
         transaction.delete(identity_keys::app_passwords(account, &user.id));

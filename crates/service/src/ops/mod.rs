@@ -83,6 +83,7 @@ pub use original::copies_original;
 pub use authorization::required_permissions::OperationRequest;
 pub use authorization::required_permissions::SourceObject;
 pub use request_buckets::RequestBuckets;
+pub use share_link::LinkStanding;
 
 /// Settings of S3 operations.
 #[derive(Debug, Clone)]

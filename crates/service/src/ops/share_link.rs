@@ -1,6 +1,7 @@
 //! Checks whether a caller may share a file or folder: callers may share what they may use.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use super::Error;
 use super::RequestContext;
@@ -8,6 +9,10 @@ use super::Service;
 use super::authorization::Authorizer;
 use super::authorization::RequestedChange;
 use super::bucket::configured;
+use crate::base::Caller;
+use crate::base::Identity;
+use crate::iam::share_link::PublishingRight;
+use crate::iam::share_link::ShareLinkInfo;
 use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
@@ -16,9 +21,18 @@ use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
 use crate::s3::operation::Operation;
 use crate::store::records::BucketFiles;
-use crate::store::records::ShareLink;
 use crate::store::records::SharedAccess;
 use crate::store::sharing::is_folder;
+
+/// The rights that the owner of a link has on its file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LinkStanding {
+    Valid,
+    /// The owner may use the file, but not publish it.
+    Suspended,
+    /// The owner may not use it either. The link follows the renames of other people, so its key must stay hidden.
+    OutOfReach,
+}
 
 impl Service {
     /// Checks that the caller may read or list what is shared, or upload into it, and that a shared file exists. `key` is the key of
@@ -49,27 +63,40 @@ impl Service {
         Ok(())
     }
 
-    /// Returns whether a link leads into a home or team folder in which its owner may no longer use the file. Such a link
-    /// follows the renames of other people, so its key must stay hidden.
+    /// Returns what the owner of a link into a home or team folder may still do with its file. All other links are valid.
     #[doc(hidden)]
-    pub async fn is_link_out_of_reach(
+    pub async fn link_standing(
         &self,
         context: &RequestContext<'_>,
-        link: &ShareLink,
-    ) -> Result<bool, Error> {
-        let Ok(bucket) = BucketName::new(link.bucket.as_str()) else { return Ok(false) };
+        ShareLinkInfo { id, link, .. }: &ShareLinkInfo,
+    ) -> Result<LinkStanding, Error> {
+        let Ok(bucket) = BucketName::new(link.bucket.as_str()) else { return Ok(LinkStanding::Valid) };
         let buckets = self.request_buckets(Some(&bucket)).await?;
-        let Some(row) = buckets.target() else { return Ok(false) };
+        let Some(row) = buckets.target() else { return Ok(LinkStanding::Valid) };
         if !configured::<BucketFiles>(&row.record)?.is_some_and(|files| files.is_net_disk) {
-            return Ok(false);
+            return Ok(LinkStanding::Valid);
         }
-        let Some((identity, permissions)) = &self.iam().user_of_link(link).await? else { return Ok(false) };
-        let Ok((operation, object)) = shared_operation(&link.key, link.access) else { return Ok(true) };
-        let listing = Listing { request: context.request, prefix: &link.key };
-        let context = RequestContext { identity, permissions, request: &listing, ..*context };
-        let authorizer = Authorizer { service: self, context: &context, buckets: &buckets };
+        let Some((owner, permissions)) = &self.iam().user_of_link(link).await? else {
+            return Ok(LinkStanding::Valid);
+        };
+        let key = link.key.as_str();
+        let Ok((operation, object)) = shared_operation(key, link.access) else {
+            return Ok(LinkStanding::OutOfReach);
+        };
+        let listing = Listing { request: context.request, prefix: key };
         let permission = RequiredPermission::new(operation.action(), Some(&bucket), object.as_ref());
-        Ok(!authorizer.is_allowed(&permission).await?)
+        let is_allowed = async |caller: Caller| {
+            let identity = &Identity::Authenticated(Arc::new(caller));
+            let context = RequestContext { identity, permissions, request: &listing, ..*context };
+            Authorizer { service: self, context: &context, buckets: &buckets }.is_allowed(&permission).await
+        };
+        if !is_allowed(owner.clone()).await? {
+            return Ok(LinkStanding::OutOfReach);
+        }
+        // Policies can depend on the visitor's address, so a refusal alone proves nothing about the owner of a home or share.
+        let is_valid = is_allowed(self.iam().as_visitor(owner, id)).await?
+            || !matches!(self.iam().publishing_right(owner, link).await?, PublishingRight::Policy);
+        Ok(if is_valid { LinkStanding::Valid } else { LinkStanding::Suspended })
     }
 }
 

@@ -13,6 +13,7 @@ use futures_util::StreamExt as _;
 use futures_util::stream;
 
 use super::ObjectIndex;
+use super::change::room_for_rename;
 use super::file_ids::FileId;
 use crate::base::BucketId;
 use crate::base::Caller;
@@ -20,6 +21,7 @@ use crate::base::Identity;
 use crate::base::RequestId;
 use crate::meta::RowKey;
 use crate::meta::Stored;
+use crate::meta::UsageDelta;
 use crate::meta::keys;
 use crate::meta::keys::files;
 use crate::meta::records;
@@ -40,7 +42,9 @@ use crate::store::RenameInput;
 use crate::store::Store;
 use crate::store::UpdateError;
 use crate::store::authors::IMPLIED_MARKER;
+use crate::store::folder_marks::has_marks;
 use crate::store::sharing::is_folder;
+use crate::store::trash::moves::MoveOrigin;
 use crate::sys::failpoint::failpoint;
 
 /// Name of the user metadata with the date of a file, in seconds since 1970. rclone uses the same.
@@ -199,6 +203,24 @@ impl FileTasks<'_> {
         Ok(())
     }
 
+    /// Returns the room that the quota of `target` must have for one file before a task begins.
+    pub fn room_for(
+        self,
+        task: &FileTask,
+        target: &Bucket,
+        keys: (&str, &str),
+        file: &ObjectHead,
+    ) -> Result<UsageDelta, Error> {
+        match task.kind {
+            FileTaskKind::Delete => Ok(UsageDelta::new(0, 0)),
+            FileTaskKind::Move if task.source == task.target => {
+                let is_alone = matches!(task.items.as_slice(), [item] if !is_folder(&item.from));
+                room_for_rename(&target.record, is_alone.then_some(keys), file)
+            }
+            _ => Ok(UsageDelta::new(1, file.size as i64)),
+        }
+    }
+
     /// Refuses a copy or move on full disks. Its task could only wait, and enough of them would keep their sender from deleting files.
     pub fn check_room(self) -> Result<(), Error> {
         self.store.check_room()
@@ -305,7 +327,7 @@ impl TaskStep<'_> {
         }
         if self.task.kind == FileTaskKind::Restore && next.has_ended() {
             for item in &self.task.items {
-                self.store.sharing().resume(self.task.source.1, &item.from, self.task.started).await?;
+                self.store.sharing().resume(&self.source.record, &item.from, self.task.started).await?;
             }
         }
         Ok(())
@@ -423,8 +445,15 @@ impl TaskStep<'_> {
             new.user_metadata.push((FILE_DATE.to_owned(), head.modified.as_secs().to_string()));
         }
         let places = [(&self.source.record, from.as_str()), (&self.target.record, to.as_str())];
-        let id = FileId::moving(places[0], &source.record, &self.target.record);
-        FileId::store(id.filter(|_| self.task.kind == FileTaskKind::Move), &mut new.user_metadata);
+        let id = FileId::moving(places[0], &source.record, &self.target.record)
+            .filter(|_| self.task.kind == FileTaskKind::Move);
+        FileId::store(id, &mut new.user_metadata);
+        if self.task.kind != FileTaskKind::Move || !places.iter().all(|(bucket, _)| has_marks(bucket)) {
+            MoveOrigin::clear(&mut new.user_metadata);
+        } else if !is_folder(from.as_str()) {
+            let origin = self.store.trash().origin_of(places[0], &source.record).await;
+            MoveOrigin::add(Vec::from_iter(origin), &mut new.user_metadata);
+        }
         let takes_id = self.task.kind == FileTaskKind::Move
             && is_folder(from.as_str())
             && self.store.folders().keep_folder_id(places, &source.record, &mut new.user_metadata).await?;

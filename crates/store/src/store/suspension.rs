@@ -1,5 +1,6 @@
 //! The links and shares of deleted files in homes and team folders. They are suspended with the entry of the trash
-//! ([`suspended`]), and resume when people restore the file or a program completes its save.
+//! ([`suspended`]), or with that of the version which a delete marker hides. They resume when people restore the file or a program
+//! completes its save.
 //!
 //! Invariants:
 //! - A grant resumes only for the content that was deleted, and in a folder only if it has shown every file that was there
@@ -81,7 +82,8 @@ impl SharedPaths<'_> {
         bucket: &records::Bucket,
         folder: &str,
     ) -> Result<(), Error> {
-        let suspends = super::folder_marks::has_marks(bucket) && bucket.versioning()? == Versioning::Never;
+        let suspends =
+            super::folder_marks::has_marks(bucket) && bucket.versioning()? != Versioning::Suspended;
         for key in self.keys(bucket.id, folder).await?.into_iter().filter(|key| is_folder(key)) {
             if !suspends || self.store.objects().read_row(keys::current(bucket.id, &key)).await?.is_none() {
                 self.follow_path(bucket.id, &key, None).await?;
@@ -91,16 +93,26 @@ impl SharedPaths<'_> {
     }
 
     /// Resumes the links and shares of a file, or of all in a folder, after a task that began at `started` has restored them.
-    pub(super) async fn resume(self, bucket: BucketId, path: &str, started: Timestamp) -> Result<(), Error> {
-        for entry in self.suspensions(bucket, path).await? {
+    pub(super) async fn resume(
+        self,
+        bucket: &records::Bucket,
+        path: &str,
+        started: Timestamp,
+    ) -> Result<(), Error> {
+        for entry in self.suspensions(bucket.id, path).await? {
             if is_folder(path) || entry.key == path {
-                self.resume_one(&entry, started).await?;
+                self.resume_one(bucket, &entry, started).await?;
             }
         }
         Ok(())
     }
 
-    async fn resume_one(self, entry: &TrashKey, started: Timestamp) -> Result<(), Error> {
+    async fn resume_one(
+        self,
+        bucket: &records::Bucket,
+        entry: &TrashKey,
+        started: Timestamp,
+    ) -> Result<(), Error> {
         let (from, mut retry) = (suspended_key(entry), self.store.commit_retry(&entry.key));
         loop {
             retry.next_attempt().await?;
@@ -108,7 +120,7 @@ impl SharedPaths<'_> {
                 return Ok(());
             };
             if is_folder(&entry.key) {
-                self.end_exposing((entry, &object), &from, started).await?;
+                self.end_exposing(bucket, (entry, &object), &from, started).await?;
             }
             let mut transaction = Transaction::new();
             transaction.expect(Expect::Revision(object.row, object.revision));
@@ -123,11 +135,13 @@ impl SharedPaths<'_> {
     /// Ends those suspended grants of a restored folder that have not shown all its files.
     async fn end_exposing(
         self,
+        bucket: &records::Bucket,
         (folder, marker): (&TrashKey, &Object),
         from: &str,
         started: Timestamp,
     ) -> Result<(), Error> {
-        let Some(complete) = self.store.trash().last_complete((folder, marker), started).await? else {
+        let Some(complete) = self.store.trash().last_complete(bucket, (folder, marker), started).await?
+        else {
             return self.follow_path(folder.bucket, from, None).await;
         };
         let later = Timestamp::from_millis(complete.as_millis() + 1);

@@ -104,6 +104,12 @@ impl FileShare {
         self.owner.is_none() && self.key.is_empty()
     }
 
+    /// Returns whether this shares a file or folder, or one of its parents.
+    pub fn covers(&self, bucket: &str, key: &str) -> bool {
+        let is_folder = self.key.is_empty() || self.key.ends_with('/');
+        self.bucket == bucket && (self.key == key || is_folder && key.starts_with(&self.key))
+    }
+
     /// Returns whether the recipient may pass the share on with a link.
     pub fn allows_links(&self) -> bool {
         self.may_publish.unwrap_or(self.may_change)

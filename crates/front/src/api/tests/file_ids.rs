@@ -18,7 +18,7 @@ use crate::store::ChangeOrigin;
 use crate::store::file_ids::FileId;
 use crate::sys::timer::TestClock;
 
-async fn send(
+pub(super) async fn send(
     server: &Server,
     method: &str,
     path: &str,
@@ -106,27 +106,6 @@ async fn a_file_that_gets_an_old_name_has_an_id_of_its_own() {
             play(&ada, later, 7).await;
             assert_ne!(id_of(&server, "doc").await, id, "{steps}");
         }
-    }
-}
-
-#[actix_rt::test]
-async fn with_versioning_a_move_or_save_that_the_quota_would_stop_halfway_does_not_begin() {
-    let server = Server::new();
-    let ada = server.registered("ada", 1000).await;
-    enable_versioning(&ada).await;
-    play(&ada, "+folder/a +folder/b", 10).await;
-    play(&ada, "+folder/doc", 300).await;
-    play(&ada, "+folder/n.tmp", 300).await;
-    for (from, to) in [("folder/doc", "folder/o.tmp"), ("folder", "other")] {
-        let destination = format!("/remote.php/dav/files/ada/{to}");
-        assert_eq!(
-            send(&server, "MOVE", from, ("destination", &destination), "").await.status,
-            507,
-            "{from}"
-        );
-    }
-    for key in ["folder/a", "folder/b", "folder/doc"] {
-        assert_eq!(ada.s3("GET", (&ada.home, key), "").await.0, 200, "{key}");
     }
 }
 

@@ -20,7 +20,7 @@ use crate::store::records::TaskOrigin;
 
 impl Server {
     /// Gives a user or group one more inline policy.
-    async fn add_statement(&self, (kind, name): (&str, &str), id: &str, statement: Value) {
+    pub(super) async fn add_statement(&self, (kind, name): (&str, &str), id: &str, statement: Value) {
         let policy = encoded(&json!({ "Version": "2012-10-17", "Statement": statement }).to_string());
         let call =
             format!("Action=Put{kind}Policy&{kind}Name={name}&PolicyName={id}&PolicyDocument={policy}");

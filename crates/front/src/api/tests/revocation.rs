@@ -336,3 +336,23 @@ async fn a_key_that_a_user_makes_for_itself_through_a_role_ends_too() {
     server.set_secret("ann", "ann", "second-secret").await;
     assert!(!server.reads(&planted).await);
 }
+
+#[actix_rt::test]
+async fn a_spare_invitation_does_not_bring_back_a_person_who_has_left() {
+    for (is_invited, is_renamed) in [(true, true), (true, false), (false, true), (false, false)] {
+        let (server, invitation) = (Server::new(), json!({ "name": "alice", "home": false }));
+        let (_, spare) = server.api(Some(&root()), "POST", "invitations", &invitation).await;
+        if is_invited {
+            assert_eq!(server.join(&invitation, "alice").await.0, 200);
+        } else {
+            server.person("alice", &[statement("Allow", "s3:*", "*")], "first-secret").await;
+        }
+        if is_renamed {
+            server.administer("UpdateUser", &[("UserName", "alice"), ("NewUserName", "left")]).await;
+        } else {
+            server.remove_person("alice").await;
+        }
+        let read = server.api(None, "POST", "invitation", &json!({ "code": spare["code"] })).await;
+        assert_eq!(read.0, 404, "{is_invited} {is_renamed}");
+    }
+}

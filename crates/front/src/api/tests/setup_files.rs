@@ -64,6 +64,16 @@ async fn a_person_who_has_chosen_a_name_does_not_get_the_policies_of_its_entry()
 }
 
 #[actix_rt::test]
+async fn an_invited_person_does_not_get_the_entry_of_a_namesake_with_another_home() {
+    let server = Server::with_file().await;
+    let joined = server.join(&json!({ "name": "ann", "home": true, "quota": 1000 }), "ann").await;
+    let refusal = server.apply(reader("ann", &json!("home-of-another"))).await.unwrap_err();
+    assert_eq!(refusal.code, ErrorCode::EntityAlreadyExists);
+    assert!(!server.reads(&signed_in(&joined).unwrap()).await);
+    server.apply(reader("ann", &joined.1["home"])).await.unwrap();
+}
+
+#[actix_rt::test]
 async fn an_export_keeps_that_a_person_has_chosen_a_name() {
     let (old, new) = (Server::new(), Server::new());
     old.join(&json!({ "home": false }), "backup").await;

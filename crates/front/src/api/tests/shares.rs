@@ -146,6 +146,27 @@ async fn a_share_in_a_home_that_was_handed_over_has_the_permissions_of_the_heir(
 }
 
 #[actix_rt::test]
+async fn a_home_is_handed_over_by_its_bucket_only_when_its_user_is_deleted() {
+    let server = Server::new();
+    let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    server.registered("eve", 1000).await;
+    ada.put(&["work/a"]).await;
+    let operator = server.service.operator("HandOver", None);
+    let call = IamContext::new(server.service.iam(), &operator, handover::ACTION).unwrap();
+    let is_handed = async |bucket: &str, to: &str| {
+        let [from, to] = [bucket, to].map(|name| Name::new(name, Name::SHORT).unwrap());
+        Box::pin(handover::hand_over(&call, &from, &to)).await.is_ok()
+    };
+    assert!(
+        !is_handed(&ada.home, "bob").await && !is_handed(&team_with_group(&server).await.home, "bob").await
+    );
+    assert_eq!(bob.s3("GET", (&ada.home, "work/a"), "").await.0, 403);
+    server.remove_person("ada").await;
+    assert!(is_handed(&ada.home, "bob").await && !is_handed(&ada.home, "eve").await);
+    assert_eq!(bob.s3("GET", (&ada.home, "work/a"), "").await.0, 200);
+}
+
+#[actix_rt::test]
 async fn the_policy_simulator_knows_shares() {
     let server = Server::new();
     let (ada, _bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
@@ -261,6 +282,12 @@ async fn a_copy_of_a_file_obeys_the_conditions_and_the_default_key_that_apply_to
 
 #[actix_rt::test]
 async fn a_link_tells_a_former_recipient_no_new_names() {
+    lose_access_and_check_names(true).await;
+    lose_access_and_check_names(false).await;
+}
+
+/// A revocation ends the links of the recipient, and a Deny only suspends them.
+async fn lose_access_and_check_names(is_revoked: bool) {
     let server = Server::new();
     let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
     ada.put(&["d/memo", "d/e/plan"]).await;
@@ -272,7 +299,13 @@ async fn a_link_tells_a_former_recipient_no_new_names() {
         assert_eq!(server.visit(&link).await.1["key"], key);
         links.push(link);
     }
-    ada.call("DELETE", "shares", json!({ "key": "d/", "id": share["id"] })).await;
+    if is_revoked {
+        ada.call("DELETE", "shares", json!({ "key": "d/", "id": share["id"] })).await;
+    } else {
+        let deny =
+            json!({ "Effect": "Deny", "Action": "s3:*", "Resource": format!("arn:aws:s3:::{}*", ada.home) });
+        server.add_statement(("User", "bob"), "out", deny).await;
+    }
     ada.rename("d/memo", "secret").await;
     ada.rename("d/e/", "secrets").await;
     let listed = server.api(Some(&bob.caller), "GET", "share-links", &Value::Null).await.1;
@@ -282,7 +315,8 @@ async fn a_link_tells_a_former_recipient_no_new_names() {
         assert_eq!(server.visit(link).await.0, 404);
         let address = format!("/-/s/{}", link["token"].as_str().unwrap());
         let refusal = server.on_console(None, "GET", &address, &[super::sharing::CURL], b"").await;
-        assert!(refusal.status == 403 && !refusal.text().contains("secret"), "{}", refusal.text());
+        assert_eq!(refusal.status, if is_revoked { 404 } else { 403 }, "{}", refusal.text());
+        assert!(!refusal.text().contains("secret"), "{}", refusal.text());
     }
 }
 

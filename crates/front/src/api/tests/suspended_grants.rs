@@ -7,9 +7,11 @@ use serde_json::json;
 
 use super::Server;
 use super::file_history::moment;
+use super::file_ids::enable_versioning;
 use super::files::Person;
 use super::files::column;
 use super::sharing::root;
+use super::temporary_names::play;
 use crate::base::BucketId;
 use crate::iam::IamContext;
 use crate::iam::Name;
@@ -17,6 +19,7 @@ use crate::iam::handover;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::keys::suspended;
+use crate::meta::records::BucketTrash;
 use crate::meta::records::PreviewChunk;
 use crate::meta::transfer::RawBytes;
 use crate::recovery::Recovery as _;
@@ -36,6 +39,14 @@ impl<'a> Shared<'a> {
         let (ada, bob) = (server.registered("ada", 1 << 20).await, server.registered("bob", 1000).await);
         ada.put(&["d/e/file", "d/other"]).await;
         Self { ada, bob, path: "", share: Value::Null, link: Value::Null }
+    }
+
+    async fn with_versioning(server: &'a Server, has_versioning: bool) -> Self {
+        let shared = Self::new(server).await;
+        if has_versioning {
+            enable_versioning(&shared.ada).await;
+        }
+        shared
     }
 
     async fn at(mut self, path: &'static str) -> Self {
@@ -73,6 +84,11 @@ impl<'a> Shared<'a> {
     }
 }
 
+/// Returns each case without and with versioning.
+fn in_both_modes<T: Copy>(cases: impl IntoIterator<Item = T>) -> impl Iterator<Item = (T, bool)> {
+    cases.into_iter().flat_map(|case| [(case, false), (case, true)])
+}
+
 impl Server {
     async fn home_id(&self, person: &Person<'_>) -> BucketId {
         self.fixture.store.buckets().get_by_name(&person.home).await.unwrap().unwrap().record.id
@@ -88,45 +104,96 @@ impl Server {
 
 #[actix_rt::test]
 async fn an_undo_brings_back_the_grants_of_a_file_and_of_all_in_a_folder() {
-    for (path, deleted) in [("d/e/file", "d/e/file"), ("d/e/file", "d/"), ("d/e/", "d/"), ("d/", "d/")] {
+    let cases = [("d/e/file", "d/e/file"), ("d/e/file", "d/"), ("d/e/", "d/"), ("d/", "d/")];
+    for ((path, deleted), has_versioning) in in_both_modes(cases) {
         let server = Server::new();
-        let shared = Shared::new(&server).await.at(path).await;
+        let shared = Shared::with_versioning(&server, has_versioning).await.at(path).await;
         for _ in 0..2 {
             shared.task("delete", deleted).await;
-            assert_eq!(shared.works().await, [false; 2], "{path} {deleted}");
+            assert_eq!(shared.works().await, [false; 2], "{path} {deleted} {has_versioning}");
             assert_eq!(shared.bob.call("GET", "places", json!({})).await["shared"], json!([]));
             let own = server.api(Some(&shared.ada.caller), "GET", "share-links", &Value::Null).await;
             assert_eq!(own.1["links"], json!([]));
             shared.task("restore", deleted).await;
-            assert_eq!(shared.works().await, [true; 2], "{path} {deleted}");
+            assert_eq!(shared.works().await, [true; 2], "{path} {deleted} {has_versioning}");
         }
     }
 }
 
 #[actix_rt::test]
 async fn another_file_with_the_name_gets_no_grant_although_it_is_restored() {
+    for has_versioning in [false, true] {
+        let server = Server::new();
+        let shared = Shared::with_versioning(&server, has_versioning).await.at("d/e/file").await;
+        shared.ada.remove("d/e/file").await;
+        shared.ada.save("d/e/file", 1).await;
+        assert_eq!(shared.works().await, [false; 2]);
+        shared.task("delete", "d/e/file").await;
+        shared.task("restore", "d/e/file").await;
+        assert_eq!(shared.works().await, [false; 2], "{has_versioning}");
+    }
+}
+
+#[actix_rt::test]
+async fn an_earlier_version_gets_no_grant_if_the_deleted_one_is_gone() {
+    for path in ["d/e/file", "d/"] {
+        let server = Server::new();
+        let shared = Shared::with_versioning(&server, true).await;
+        let file = format!("/{}/d/e/file", shared.ada.home);
+        let written = server.send("PUT", &file, &[], b"public").await;
+        let shared = shared.at(path).await;
+        shared.task("delete", path).await;
+        let version = format!("{file}?versionId={}", written.header("x-amz-version-id").unwrap());
+        assert_eq!(server.send("DELETE", &version, &[], b"").await.status, 204);
+        shared.task("restore", path).await;
+        assert_eq!(shared.ada.s3("GET", (&shared.ada.home, "d/e/file"), "").await.0, 200);
+        assert_eq!(shared.works().await, [false; 2], "{path}");
+    }
+}
+
+#[actix_rt::test]
+async fn with_versioning_the_grants_of_a_folder_end_if_it_returns_with_a_private_file() {
+    for (before, after, is_suspended) in [("d/other>other", "+x", false), ("+x", "+d/new -d/new", true)] {
+        let server = Server::new();
+        let shared = Shared::with_versioning(&server, true).await.at("d/").await;
+        play(&shared.ada, before, 1).await;
+        shared.task("delete", "d/").await;
+        play(&shared.ada, after, 1).await;
+        if is_suspended {
+            let document = b"<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>";
+            let uri = format!("/{}?versioning", shared.ada.home);
+            assert_eq!(server.send("PUT", &uri, &[], document).await.status, 200);
+        }
+        shared.task("restore", "d/").await;
+        assert_eq!(shared.works().await, [false; 2], "{before} {after}");
+    }
+}
+
+#[actix_rt::test]
+async fn the_grants_of_a_folder_end_if_it_returns_with_a_file_from_the_trash_before_versioning() {
     let server = Server::new();
-    let shared = Shared::new(&server).await.at("d/e/file").await;
-    shared.ada.remove("d/e/file").await;
-    shared.ada.save("d/e/file", 1).await;
-    assert_eq!(shared.works().await, [false; 2]);
-    shared.task("delete", "d/e/file").await;
-    shared.task("restore", "d/e/file").await;
-    assert_eq!(shared.works().await, [false; 2]);
+    let shared = Shared::new(&server).await;
+    shared.ada.remove("d/other").await;
+    enable_versioning(&shared.ada).await;
+    let shared = shared.at("d/").await;
+    shared.task("delete", "d/").await;
+    shared.task("restore", "d/").await;
+    assert_eq!(shared.ada.s3("GET", (&shared.ada.home, "d/other"), "").await.0, 200);
+    assert_eq!(shared.listed().await, [json!([]), json!([])]);
 }
 
 #[actix_rt::test]
 async fn the_grants_of_a_folder_end_if_it_returns_with_a_file_that_they_have_not_shown() {
-    for arrival in [
+    for (arrival, has_versioning) in in_both_modes([
         "before the share",
         "written",
         "written and deleted",
         "written in the future",
         "renamed",
         "renamed and deleted",
-    ] {
+    ]) {
         let server = Server::new();
-        let shared = Shared::new(&server).await;
+        let shared = Shared::with_versioning(&server, has_versioning).await;
         shared.ada.put(&["old"]).await;
         if arrival == "before the share" {
             shared.ada.remove("d/other").await;
@@ -149,8 +216,8 @@ async fn the_grants_of_a_folder_end_if_it_returns_with_a_file_that_they_have_not
             server.commit(|transaction| transaction.put(keys::current(home, "d/new"), &file));
         }
         shared.task("restore", "d/").await;
-        assert_eq!(shared.works().await, [false; 2], "{arrival}");
-        assert_eq!(shared.listed().await, [json!([]), json!([])], "{arrival}");
+        assert_eq!(shared.works().await, [false; 2], "{arrival} {has_versioning}");
+        assert_eq!(shared.listed().await, [json!([]), json!([])], "{arrival} {has_versioning}");
     }
 }
 
@@ -175,16 +242,16 @@ async fn a_folder_that_has_returned_takes_its_own_deleted_files_but_no_others() 
 
 #[actix_rt::test]
 async fn the_grants_on_what_a_restore_removes_or_undoes_end() {
-    for is_deleted_first in [false, true] {
+    for (is_deleted_first, has_versioning) in in_both_modes([false, true]) {
         let server = Server::new();
-        let shared = Shared::new(&server).await;
+        let shared = Shared::with_versioning(&server, has_versioning).await;
         let before = moment(&server).await;
         let shared = shared.at("d/").await;
         if is_deleted_first {
             shared.task("delete", "d/").await;
         }
         shared.ada.restore_to(before).await.unwrap();
-        assert_eq!(shared.listed().await, [json!([]), json!([])], "{is_deleted_first}");
+        assert_eq!(shared.listed().await, [json!([]), json!([])], "{is_deleted_first} {has_versioning}");
     }
 }
 
@@ -245,15 +312,17 @@ async fn the_end_of_a_compromise_finds_a_share_that_a_recipient_moves_meanwhile(
 
 #[actix_rt::test]
 async fn the_restore_of_an_operator_resumes_nothing_and_neither_does_a_later_undo() {
-    let server = Server::new();
-    let shared = Shared::new(&server).await.at("d/e/file").await;
-    let before = moment(&server).await;
-    shared.task("delete", "d/e/file").await;
-    shared.ada.restore_to(before).await.unwrap();
-    for deleted in ["d/other", "d/"] {
-        shared.task("delete", deleted).await;
-        shared.task("restore", "d/").await;
-        assert_eq!(shared.works().await, [false; 2], "{deleted}");
+    for has_versioning in [false, true] {
+        let server = Server::new();
+        let shared = Shared::with_versioning(&server, has_versioning).await.at("d/e/file").await;
+        let before = moment(&server).await;
+        shared.task("delete", "d/e/file").await;
+        shared.ada.restore_to(before).await.unwrap();
+        for deleted in ["d/other", "d/"] {
+            shared.task("delete", deleted).await;
+            shared.task("restore", "d/").await;
+            assert_eq!(shared.works().await, [false; 2], "{deleted} {has_versioning}");
+        }
     }
 }
 
@@ -272,16 +341,16 @@ async fn a_suspended_share_goes_to_the_heir_of_its_home() {
 
 #[actix_rt::test]
 async fn a_save_that_deletes_the_old_file_keeps_the_grants_but_a_later_upload_gets_none() {
-    for (temporary, is_earlier, is_save) in [
+    for ((temporary, is_earlier, is_save), has_versioning) in in_both_modes([
         ("d/e/file.part", true, true),
         ("d/e/file.sb-1a/file", true, true),
         ("d/e/file.part", false, false),
         ("d/file.part", true, false),
         ("d/e/private/file.part", true, false),
         ("d/e/20240131/file", true, false),
-    ] {
+    ]) {
         let server = Server::new();
-        let shared = Shared::new(&server).await.at("d/e/file").await;
+        let shared = Shared::with_versioning(&server, has_versioning).await.at("d/e/file").await;
         shared.ada.save(temporary, 1).await;
         shared.task("delete", "d/e/file").await;
         if !is_earlier {
@@ -289,7 +358,7 @@ async fn a_save_that_deletes_the_old_file_keeps_the_grants_but_a_later_upload_ge
         }
         let to = json!({ "bucket": shared.ada.home, "folder": "d/e/" });
         shared.ada.call("POST", "move", json!({ "keys": [temporary], "to": to, "name": "file" })).await;
-        assert_eq!(shared.works().await, [is_save; 2], "{temporary} {is_earlier}");
+        assert_eq!(shared.works().await, [is_save; 2], "{temporary} {is_earlier} {has_versioning}");
     }
 }
 
@@ -354,4 +423,57 @@ async fn the_grants_of_a_file_that_is_deleted_for_good_expire_beside_a_damaged_l
     server.commit(|transaction| transaction.delete(damaged));
     let shares = ada.call("POST", "shares", json!({ "key": "", "recursive": true })).await;
     assert_eq!(column(&shares["shares"], "key"), ["kept"]);
+}
+
+#[actix_rt::test]
+async fn with_versioning_suspended_grants_expire_when_their_version_can_no_longer_return() {
+    let Some(clock) = TestClock::take() else { return };
+    let server = Server::new();
+    let (ada, _) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    enable_versioning(&ada).await;
+    for key in ["kept", "replaced"] {
+        ada.put(&[key]).await;
+        ada.call("PUT", "shares", json!({ "key": key, "name": "bob", "access": "read" })).await;
+    }
+    play(&ada, "-kept -kept -replaced +replaced -replaced", 1).await;
+    clock.advance(Duration::from_secs(61));
+    let sharing = server.fixture.store.sharing();
+    assert_eq!(sharing.expire_suspended(None, |error| panic!("{error}")).await.unwrap(), None);
+    let shares = ada.call("POST", "shares", json!({ "key": "", "recursive": true })).await;
+    assert_eq!(column(&shares["shares"], "key"), ["kept"]);
+}
+
+#[actix_rt::test]
+async fn the_grants_of_a_folder_end_if_a_private_file_was_uncovered_while_it_was_deleted() {
+    for has_trash in [true, false] {
+        let server = Server::new();
+        let shared = Shared::with_versioning(&server, true).await;
+        if !has_trash {
+            let store = &server.fixture.store;
+            let home = store.buckets().get_by_name(&shared.ada.home).await.unwrap().unwrap();
+            let off = BucketTrash { keep: Some(Duration::ZERO), ..BucketTrash::default() };
+            store.trash().configure(&home, off).await.unwrap();
+        }
+        let file = format!("/{}/d/other", shared.ada.home);
+        let deleted = server.send("DELETE", &file, &[], b"").await;
+        let shared = shared.at("d/").await;
+        shared.task("delete", "d/").await;
+        let marker = format!("{file}?versionId={}", deleted.header("x-amz-version-id").unwrap());
+        assert_eq!(server.send("DELETE", &marker, &[], b"").await.status, 204);
+        shared.task("delete", "d/other").await;
+        shared.task("restore", "d/").await;
+        assert_eq!(shared.works().await, [false; 2], "{has_trash}");
+    }
+}
+
+#[actix_rt::test]
+async fn a_repeated_deletion_does_not_make_that_of_another_person_a_step_of_a_save() {
+    let server = Server::new();
+    let shared = Shared::with_versioning(&server, true).await.at("d/e/file").await;
+    play(&shared.ada, "+d/e/file.part", 1).await;
+    assert_eq!(server.send("DELETE", &format!("/{}/d/e/file", shared.ada.home), &[], b"").await.status, 204);
+    shared.ada.remove("d/e/file").await;
+    let to = json!({ "bucket": shared.ada.home, "folder": "d/e/" });
+    shared.ada.call("POST", "move", json!({ "keys": ["d/e/file.part"], "to": to, "name": "file" })).await;
+    assert_eq!(shared.works().await, [false; 2]);
 }

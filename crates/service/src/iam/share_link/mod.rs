@@ -5,11 +5,12 @@
 //!
 //! Invariants:
 //! - A link never gives more than its owner has when it is used. It ends when the owner is deleted or cannot sign in any more,
-//!   with the password or access key that has created it, and with its bucket.
+//!   with the password or access key that has created it, with the shares that have allowed it, and with its bucket.
 //! - Only the owner and the token's digest lead to a link. The token itself is encrypted.
 //! - Credentials that are limited by a policy of their own manage no links, because the links would not have these limits.
 
 mod binding;
+mod origin;
 mod password;
 mod policy;
 mod uploads;
@@ -47,6 +48,7 @@ use crate::store::records::User;
 
 pub(super) use uploads::DeletedLinks;
 
+pub(crate) use origin::PublishingRight;
 pub(super) use password::PasswordChecks;
 pub(super) use policy::literal;
 pub(super) use policy::visitor_policy;
@@ -190,8 +192,10 @@ pub async fn create(
         password: settings.password.flatten(),
         downloads_max: settings.downloads_max,
     };
-    let state =
-        CredentialState { lineage: lineage(service, context, &link).await?, ..CredentialState::default() };
+    let state = CredentialState {
+        lineage: lineage(service, context, &link, &Lineage::default()).await?,
+        ..CredentialState::default()
+    };
     // The file and its other links can change at the same moment.
     for _ in 0..super::share::ATTEMPTS_MAX {
         let mut transaction = Transaction::new();
@@ -229,14 +233,19 @@ async fn make_room(service: &IamService, owner: &Owner) -> Result<(), Error> {
     Ok(service.store.identities().commit(transaction).await.map(drop)?)
 }
 
-/// Returns the lineage of a link that the caller creates.
+/// Returns the lineage of a link that the caller creates, or renews after it has ended with its `former` lineage.
 async fn lineage(
     service: &IamService,
     context: &RequestContext<'_>,
     link: &ShareLink,
+    former: &Lineage,
 ) -> Result<Lineage, Error> {
     let bucket = service.bucket_source(&link.bucket).await?;
-    Ok(bucket.into_iter().fold(service.lineage_of(context).lasting(), Lineage::with))
+    let right = Box::pin(service.publishing_right(context.require_caller()?, link)).await?;
+    Ok(bucket
+        .into_iter()
+        .chain(right.into_source(&former.sources))
+        .fold(service.lineage_of(context).lasting(), Lineage::with))
 }
 
 /// Returns a link of the caller.
@@ -300,7 +309,11 @@ pub async fn change(
     (link.expires, link.downloads_max) = (settings.expires, settings.downloads_max);
     let mut state = service.credential_state(&identity_keys::share_link_state(id)).await?;
     if service.check_lineage(&state.lineage).await?.is_none() {
-        state.lineage = lineage(service, context, &link).await?;
+        state.lineage = lineage(service, context, &link, &state.lineage).await?;
+        if service.check_lineage(&state.lineage).await?.is_none() {
+            let message = "The share that allowed this link was revoked. Renew the link once the file is shared with you again, or create a new one.";
+            return Err(Error::with(ErrorCode::AccessDenied, message));
+        }
     }
     if let Some(password) = settings.password {
         state.changed = password.as_ref().map(|_| service.clock.now()).or(state.changed);
@@ -390,7 +403,7 @@ impl IamService {
         Ok(Some(ShareLinkInfo { id: id.to_owned(), token: None, link, used }))
     }
 
-    /// Returns whether a link has ended with the credentials that have created it or with its bucket, or is suspended.
+    /// Returns whether a link has ended with the credentials that have created it, its shares or its bucket, or is suspended.
     #[doc(hidden)]
     pub async fn is_link_revoked(&self, id: &str) -> Result<bool, Error> {
         let link = self.record::<ShareLink>(&identity_keys::share_link(id)).await?;

@@ -1,14 +1,13 @@
 //! Visitors of share links: their credentials, and the number of downloads.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use super::ShareLinkInfo;
 use crate::auth::SessionSource;
 use crate::base::Caller;
 use crate::base::CredentialSource;
-use crate::base::Identity;
 use crate::base::Lineage;
+use crate::base::Session;
 use crate::base::Timestamp;
 use crate::iam::Error;
 use crate::iam::IamService;
@@ -78,11 +77,18 @@ impl IamService {
     pub(crate) async fn user_of_link(
         &self,
         link: &ShareLink,
-    ) -> Result<Option<(Identity, PrincipalPolicies)>, Error> {
+    ) -> Result<Option<(Caller, PrincipalPolicies)>, Error> {
         let ShareLinkOwner::User { name, .. } = &link.owner else { return Ok(None) };
         let Some(canonical_id) = self.canonical_id(link.account).await? else { return Ok(None) };
         let user = self.load_user(link.account, canonical_id, name).await?;
-        Ok(user.map(|user| (Identity::Authenticated(Arc::new(user.caller)), user.policies)))
+        Ok(user.map(|user| (user.caller, user.policies)))
+    }
+
+    /// Returns the owner of a link as policies see its visitors.
+    pub(crate) fn as_visitor(&self, owner: &Caller, link: &str) -> Caller {
+        let (issued, claims) = (self.clock.now(), vec![(VISITOR_KEY.to_owned(), link.to_owned())]);
+        let session = Session { issued, expires: issued.plus(SESSION), claims, sign_in: None };
+        Caller { session: Some(session), ..owner.clone() }
     }
 
     /// Issues temporary credentials for a visitor who has given the password, if the link has one. `download` is the key or folder

@@ -19,7 +19,6 @@ use super::search::FolderName;
 use crate::auth::sign::encoded;
 use crate::base::Timestamp;
 use crate::ops::Error;
-use crate::ops::bucket::configured;
 use crate::ops::encryption::refuse_blocked;
 use crate::ops::object::ObjectRef;
 use crate::ops::object::copy_plan::CopyContent;
@@ -30,10 +29,8 @@ use crate::s3::date::iso;
 use crate::s3::date::parse_iso;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
-use crate::s3::versioning::Versioning;
 use crate::store::Object;
 use crate::store::file_keys;
-use crate::store::records::BucketObjectLock;
 use crate::store::records::FileTask;
 use crate::store::records::FileTaskItem;
 use crate::store::records::FileTaskKind;
@@ -264,7 +261,6 @@ impl FileLayer<'_> {
     ) -> Result<FileTask, Error> {
         let (now, mut random) = (self.store().now(), [0; 8]);
         self.service.entropy.fill(&mut random);
-        let lock = configured::<BucketObjectLock>(&target.row.record)?;
         Ok(FileTask {
             id: hex::encode(random),
             kind,
@@ -272,7 +268,7 @@ impl FileLayer<'_> {
             target: (target.name.to_string(), target.id()),
             items,
             owner: self.caller.canonical_id.to_string(),
-            retention: lock.and_then(|lock| lock.0.default).map(|default| default.from(now)),
+            retention: target.default_retention(now)?,
             checked: 0,
             since: Timestamp::default(),
             started: now,
@@ -294,7 +290,8 @@ impl FileLayer<'_> {
         source: &OpenBucket,
         target: &OpenBucket,
     ) -> Result<(), Error> {
-        let (mut total, mut bytes, mut checked, mut unsettled) = (0, 0, 0, BTreeSet::new());
+        let (mut total, mut checked, mut unsettled) = (0, 0, BTreeSet::new());
+        let (tasks, mut objects, mut bytes) = (self.store().file_tasks(), 0, 0);
         for item in &task.items {
             let first = if task.kind == FileTaskKind::Delete {
                 Operation::DeleteObject
@@ -314,18 +311,14 @@ impl FileLayer<'_> {
             }
             let (before, mut after) = (total, None::<String>);
             loop {
-                let (files, next) =
-                    self.store().file_tasks().files(task, &item.from, after.as_deref()).await?;
+                let (files, next) = tasks.files(task, &item.from, after.as_deref()).await?;
                 for (key, object) in &files {
-                    self.check_file(
-                        task.kind,
-                        (source, key),
-                        (target, &key.replacen(&item.from, &item.to, 1)),
-                        object,
-                    )
-                    .await?;
-                    (total, bytes, checked) =
-                        (total + 1, bytes + object.record.head.size, checked.max(object.revision));
+                    let to = key.replacen(&item.from, &item.to, 1);
+                    self.check_file(task.kind, (source, key), (target, &to), object).await?;
+                    let room = tasks.room_for(task, &target.row, (key, &to), &object.record.head)?;
+                    (objects, bytes) =
+                        (objects + room.objects.unsigned_abs(), bytes + room.bytes.unsigned_abs());
+                    (total, checked) = (total + 1, checked.max(object.revision));
                     unsettled.extend(
                         task.fingerprint(key, &object.record).map(|digest| (object.revision, digest)),
                     );
@@ -356,13 +349,9 @@ impl FileLayer<'_> {
             FileTaskKind::Restore => drop(self.store().trash().make_room(&target.row.record).await?),
             FileTaskKind::Delete => {}
         }
-        // With versioning, the files stay at their old keys too.
-        let keeps_old =
-            source.row.record.versioning().map_err(crate::store::Error::from)? == Versioning::Enabled;
         match task.kind {
             FileTaskKind::Delete => Ok(()),
-            FileTaskKind::Move if source.id() == target.id() && !keeps_old => Ok(()),
-            _ => self.check_quota(target, total, bytes).await,
+            _ => self.check_quota(target, objects, bytes).await,
         }
     }
 
@@ -378,7 +367,7 @@ impl FileLayer<'_> {
         Ok(())
     }
 
-    async fn check_file(
+    pub(super) async fn check_file(
         &self,
         kind: FileTaskKind,
         (source, from): (&OpenBucket, &str),

@@ -5,9 +5,7 @@ use super::OpenBucket;
 use crate::iam::share_link::ShareLinkInfo;
 use crate::ops::Error;
 use crate::s3::error_code::ErrorCode;
-use crate::store::records::FileShare;
 use crate::store::records::ShareLinkOwner;
-use crate::store::sharing::is_folder;
 
 impl FileLayer<'_> {
     /// Prepares a file or folder for a link.
@@ -22,12 +20,8 @@ impl FileLayer<'_> {
         if !bucket.files.is_net_disk || self.is_home(bucket).await? {
             return Ok(());
         }
-        let covers = |share: &FileShare| {
-            share.bucket == bucket.name.as_str()
-                && (share.key == key || is_folder(&share.key) && key.starts_with(&share.key))
-        };
         let mut shares = self.service.iam().received_shares(self.caller).await?;
-        shares.retain(|(_, share)| covers(share));
+        shares.retain(|(_, share)| share.covers(bucket.name.as_str(), key));
         match shares.is_empty() || shares.iter().any(|(_, share)| share.allows_links()) {
             true => Ok(()),
             false => Err(Error::with(

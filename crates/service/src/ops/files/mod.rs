@@ -44,6 +44,7 @@ use super::object::NewObjectAttributes;
 use super::object::put;
 use crate::base::BucketId;
 use crate::base::Caller;
+use crate::base::Timestamp;
 use crate::ops::authorization::inherited::Inheritance;
 use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
@@ -52,6 +53,7 @@ use crate::s3::condition::WriteConditions;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
+use crate::s3::object_lock::Retention;
 use crate::s3::operation::Operation;
 use crate::store::Bucket;
 use crate::store::ObjectReader;
@@ -191,6 +193,12 @@ fn check_folder(folder: &str) -> Result<(), Error> {
 impl OpenBucket {
     fn id(&self) -> BucketId {
         self.row.record.id
+    }
+
+    /// Returns the retention that a file gets if it is written at this time.
+    fn default_retention(&self, now: Timestamp) -> Result<Option<Retention>, Error> {
+        let lock = configured::<records::BucketObjectLock>(&self.row.record)?;
+        Ok(lock.and_then(|lock| lock.0.default).map(|default| default.from(now)))
     }
 }
 

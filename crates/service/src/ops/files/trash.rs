@@ -1,4 +1,4 @@
-//! The trash and the earlier versions of a home or team folder, for the people who may change all of it.
+//! The trash of a home or team folder, for the people who may change all of it.
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -9,25 +9,17 @@ use serde::Serialize;
 use super::FileAccess;
 use super::FileLayer;
 use super::OpenBucket;
-use super::authors::AuthorNames;
-use super::authors::ShownAuthor;
 use super::check_folder;
-use super::list::FileFacts;
-use super::object_key;
 use crate::base::SignInMethod;
 use crate::base::Timestamp;
-use crate::meta::keys::trash::TrashKind;
 use crate::ops::Error;
 use crate::ops::bucket::configured;
 use crate::ops::staging::is_trash_full;
-use crate::ops::staging::require_room_in_trash;
 use crate::policy::RequiredPermission;
 use crate::s3::date::iso;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::s3::versioning::Versioning;
-use crate::store::UpdateError;
-use crate::store::authors::AuthorRole;
 use crate::store::records::BucketTrash;
 use crate::store::sharing::is_folder;
 use crate::store::trash::entries::TrashEntry;
@@ -80,16 +72,6 @@ pub struct DeletedFiles {
     /// The times of the entry that files are added to.
     #[serde(skip)]
     times: DeletionTimes,
-}
-
-/// An earlier version of a file.
-#[derive(Serialize)]
-pub struct EarlierVersion {
-    id: String,
-    size: u64,
-    date: String,
-    replaced: String,
-    author: Option<ShownAuthor>,
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
@@ -158,7 +140,7 @@ fn listed_file(history: &KeyHistory, has_versions: bool) -> Option<&TrashEntry> 
 }
 
 /// Returns whether deleted and overwritten files become versions. Lifecycle rules decide how long those stay.
-fn has_versions(bucket: &OpenBucket) -> Result<bool, Error> {
+pub(super) fn has_versions(bucket: &OpenBucket) -> Result<bool, Error> {
     Ok(bucket.row.record.versioning().map_err(crate::store::Error::from)? != Versioning::Never)
 }
 
@@ -320,101 +302,4 @@ impl FileLayer<'_> {
             &RequiredPermission::new("holdall:EmptyTrash", Some(&bucket.name), None),
         )
     }
-
-    /// Returns the earlier versions of a file that the caller may read, and that differ from the file.
-    async fn history(&self, bucket: &OpenBucket, key: &str) -> Result<(u64, Vec<TrashEntry>), Error> {
-        self.require(bucket, FileAccess::Object(Operation::GetObject, key)).await?;
-        let current = self.store().objects().get(bucket.id(), &object_key(key)?).await?;
-        let current = current.ok_or_else(|| Error::no_such_key(key))?.record.head;
-        let mut versions = Vec::new();
-        let all = match has_versions(bucket)? {
-            true => self.store().trash().versions_of_key(bucket.id(), key).await?,
-            false => self.store().trash().versions(bucket.id(), key).await?,
-        };
-        for entry in all {
-            let is_other = entry.version.record.head.etag != current.etag;
-            if is_other
-                && !versions.iter().any(|later| repeats(later, &entry))
-                && self.allows(bucket, FileAccess::Object(Operation::GetObject, &entry.name.key)).await?
-            {
-                versions.push(entry);
-            }
-        }
-        Ok((current.size, versions))
-    }
-
-    /// Returns the earlier versions of a file, newest first.
-    pub async fn versions(&self, bucket: &str, key: &str) -> Result<Vec<EarlierVersion>, Error> {
-        let (mut names, mut versions) = (AuthorNames::default(), Vec::new());
-        for TrashEntry { name, version } in self.history(&self.open_trash(bucket).await?, key).await?.1 {
-            versions.push(EarlierVersion {
-                id: name.id.to_string(),
-                size: version.record.head.size,
-                date: iso(FileFacts::of(&version.record).date),
-                replaced: iso(name.id.at),
-                author: names.of(self, AuthorRole::Writer.read(&version.record)).await?,
-            });
-        }
-        Ok(versions)
-    }
-
-    /// Returns the size of a file that the caller may replace, and one of its earlier versions that the caller may read.
-    pub(super) async fn restorable_version(
-        &self,
-        bucket: &OpenBucket,
-        key: &str,
-        id: &str,
-    ) -> Result<(u64, TrashEntry), Error> {
-        self.require(bucket, FileAccess::Object(Operation::PutObject, key)).await?;
-        let (size, versions) = self.history(bucket, key).await?;
-        let gone = || Error::with(ErrorCode::NoSuchEntity, "This version does not exist any more.");
-        let entry = versions.into_iter().find(|entry| entry.name.id.to_string() == id).ok_or_else(gone)?;
-        self.require_version(bucket, key, &entry).await?;
-        Ok((size, entry))
-    }
-
-    /// Makes an earlier version the content of a file. The present content becomes an earlier version.
-    pub async fn restore_version(&self, name: &str, key: &str, id: &str) -> Result<(), Error> {
-        let (trash, file) = (self.store().trash(), object_key(key)?);
-        let (mut bucket, mut entry) = self.admit_version(name, key, id).await?;
-        let retrieved = trash.retrieve_for(&bucket.row, &file, &entry.version).await.map_err(not_restored)?;
-        if retrieved.is_some() {
-            (bucket, entry) = self.admit_version(name, key, id).await?;
-        }
-        trash
-            .put_back_as(&bucket.row, &file, (&entry.version, retrieved), &self.sender())
-            .await
-            .map_err(not_restored)
-    }
-
-    /// Returns an earlier version of a file if the caller may restore it, and it fits.
-    async fn admit_version(
-        &self,
-        bucket: &str,
-        key: &str,
-        id: &str,
-    ) -> Result<(OpenBucket, TrashEntry), Error> {
-        let bucket = self.open_trash(bucket).await?;
-        let (size, entry) = self.restorable_version(&bucket, key, id).await?;
-        self.require(&bucket, FileAccess::Place(key, &entry.version.record)).await?;
-        self.check_quota(&bucket, 0, entry.version.record.head.size.saturating_sub(size)).await?;
-        require_room_in_trash(self.store(), &bucket.row).await?;
-        Ok((bucket, entry))
-    }
-}
-
-fn not_restored(error: UpdateError<String>) -> Error {
-    match error {
-        UpdateError::Store(error) => error.into(),
-        UpdateError::Refused(reason) => {
-            Error::with(ErrorCode::InvalidObjectState, format!("The version was not restored: {reason}."))
-        }
-        _ => Error::new(ErrorCode::NoSuchBucket),
-    }
-}
-
-/// Returns whether a later version has the content of an earlier one because that was restored. A rename changes the date.
-fn repeats(later: &TrashEntry, earlier: &TrashEntry) -> bool {
-    let (one, other) = (&later.version.record.head, &earlier.version.record.head);
-    one == other || earlier.name.id.kind == TrashKind::Deleted && one.etag == other.etag
 }

@@ -109,6 +109,7 @@ impl SetupRun<'_> {
         let current = match existing(user::get(&self.call("iam:GetUser", account)?, &name).await)? {
             Some(current) => {
                 self.refuse_namesake((account, &name), &current, wanted).await?;
+                self.refuse_other_home((account, &name), wanted).await?;
                 current
             }
             None => {
@@ -237,6 +238,22 @@ impl SetupRun<'_> {
         };
         let message = format!(
             "A person has registered the name {name}. If the file means this person, {remedy}. Otherwise rename or delete that user."
+        );
+        Err(Error::with(ErrorCode::EntityAlreadyExists, message))
+    }
+
+    /// Refuses an entry that names another home than the user has. Its policies would open that one, and close the user's own.
+    async fn refuse_other_home(
+        &self,
+        (account, name): (AccountId, &Name),
+        wanted: &EntityEntry,
+    ) -> Result<(), Error> {
+        let Some(other) = &wanted.home else { return Ok(()) };
+        let home = login_profile::overview(&self.call("iam:GetLoginProfile", account)?, name).await?.home;
+        let Some(own) = home.map(|home| home.bucket).filter(|own| own != other) else { return Ok(()) };
+        let message = format!(
+            "The entry of {name} has the home {other}, and the user has {own}, so they may be different people. If they are the same, \
+             replace the bucket in the entry and its policies. Otherwise rename one of them."
         );
         Err(Error::with(ErrorCode::EntityAlreadyExists, message))
     }

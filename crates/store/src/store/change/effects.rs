@@ -44,6 +44,7 @@ use crate::store::trash::key_history::is_save;
 use crate::store::trash::key_history::is_temporary;
 use crate::store::trash::saves::SavedFile;
 use crate::store::trash::saves::may_be_backup;
+use crate::store::trash::versioned::entry_id;
 
 /// The versions of one key that a commit removes, keeps in another form, and adds.
 #[derive(Default)]
@@ -117,6 +118,15 @@ impl VersionTransition<'_> {
         !self.old_rows().any(is_current) && self.added.iter().any(|added| is_current(&added.row))
     }
 
+    /// Returns the entry by which the bin shows the object that a new delete marker hides.
+    fn hidden_entry(&self) -> Option<TrashId> {
+        let marker =
+            self.added.iter().map(|new| &new.version.object.head).find(|new| new.is_delete_marker)?;
+        let hidden = self.kept.iter().find(|kept| kept.old.row.family() == ColumnFamily::Current)?;
+        // A restore replaces a marker that is the null version, and then leaves no trace of the deletion.
+        (!marker.version.is_null()).then(|| entry_id(&hidden.old.record.head, marker))
+    }
+
     /// Returns the earlier key of an object that arrives by a rename, and the time at which its content was written.
     fn renamed_from(&self) -> Option<(&str, Timestamp)> {
         self.added.iter().find_map(|added| match added.provenance {
@@ -179,7 +189,9 @@ impl<'a> KeyChange<'a> {
         }
         let is_first = self.cause.origin().is_some();
         let saved = if is_first { self.change_key(&transition).await? } else { None };
-        let (loses_grants, mut deletion) = (is_first && transition.loses_object(), None);
+        let loses_grants = is_first && transition.loses_object();
+        let has_bin = |_: &TrashId| !self.cause.is_rename() && folder_marks::has_marks(self.key.bucket());
+        let mut deletion = transition.hidden_entry().filter(has_bin);
         let VersionTransition { removed, kept, mut added, heir } = transition;
         // Old references go first, because a copy of an object onto itself references the same blobs again.
         for old in removed {
@@ -222,7 +234,7 @@ impl<'a> KeyChange<'a> {
     fn limit(&mut self, transition: &VersionTransition<'_>) -> Result<(), Error> {
         match self.cause {
             Cause::Request(_) => {
-                self.attempt.needs_quota |= transition.needs_quota();
+                self.attempt.needs_quota |= transition.needs_quota() && !self.attempt.is_admitted;
                 let (key, store) = (self.key.key.as_str(), self.store);
                 self.attempt.leaves_temporary_name |=
                     transition.renamed_from().is_some_and(|(from, written)| {
@@ -268,8 +280,8 @@ impl<'a> KeyChange<'a> {
         if self.attempt.is_client_write && transition.gains_object() {
             Box::pin(self.require_place_in_tree()).await?;
         }
-        // With versioning, a rename does not name its source.
-        let may_be_save = (self.writes_new_content() || transition.renamed_from().is_some())
+        let is_renamed = transition.renamed_from().is_some() || self.attempt.own_temporary.is_some();
+        let may_be_save = (self.writes_new_content() || is_renamed)
             && transition.gains_object()
             && folder_marks::has_marks(key.bucket());
         if may_be_save && self.author() != Some(Author::Visitor) {
@@ -296,7 +308,9 @@ impl<'a> KeyChange<'a> {
 
     /// Gives a new object the versions, links and shares that its key has lost in an earlier step of a save.
     async fn complete_save(&mut self, transition: &VersionTransition<'_>) -> Result<(), Error> {
-        let (sharing, key, from) = (self.store.sharing(), self.key, transition.renamed_from());
+        let (sharing, key, temporary) = (self.store.sharing(), self.key, self.attempt.own_temporary.take());
+        let from = temporary.as_deref().map(|(from, written)| (from.as_str(), *written));
+        let from = from.or_else(|| transition.renamed_from());
         let (path, store) = ((key.bucket, key.key.as_str()), self.store);
         if let Some(save) = self.attempt.save.take() {
             let written = transition.added.first().map(|new| new.version.object.head.modified);

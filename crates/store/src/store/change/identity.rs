@@ -1,4 +1,5 @@
-//! Gives the new version of a file in a home or team folder its lasting id ([`crate::store::file_ids`]).
+//! Gives the new version of a file in a home or team folder its lasting id ([`crate::store::file_ids`]). With an
+//! id, it inherits the places from which the file has moved.
 //!
 //! | the version | has the id |
 //! |---|---|
@@ -26,9 +27,14 @@ use crate::store::sharing::is_folder;
 use crate::store::trash::key_history::SAVE_TIME;
 use crate::store::trash::key_history::is_save;
 use crate::store::trash::key_history::is_temporary;
+use crate::store::trash::moves::MoveOrigin;
 use crate::store::trash::saves::SavedFile;
 use crate::store::trash::saves::is_beside;
 use crate::store::trash::saves::may_be_backup;
+use crate::store::trash::versioned::note_hidden;
+
+/// The id and the origins that a save passes on to the new content.
+type SavedIdentity = (FileId, Vec<MoveOrigin>);
 
 impl KeyChange<'_> {
     /// Returns whether this change decides the id of a version. Copies, and a restore to a time, bring the ids with them.
@@ -41,21 +47,15 @@ impl KeyChange<'_> {
     /// Notes the source of a rename with versioning, whose new version names neither it nor its writer.
     pub(in crate::store) fn note_source(&mut self, from: &str, source: &records::Object) {
         let (key, age) = (self.key.key.as_str(), self.store.now().distance(source.head.modified));
-        self.attempt.renames_own_temporary = is_beside(key, from)
+        // Under any other name, an upload and the result of a rename look the same.
+        let is_own_temporary = is_temporary(from)
+            && is_beside(key, from)
             && is_save(from, key, age)
             && AuthorRole::Writer.read(source) == self.author()
             && AuthorRole::Saver.read(source).is_none();
+        self.attempt.own_temporary =
+            is_own_temporary.then(|| Box::new((from.to_owned(), source.head.modified)));
         self.attempt.renames_backup_of = FileId::saved_in(source);
-    }
-
-    /// Returns whether a rename with versioning begins a save that the quota would refuse halfway. Each step adds a version, and
-    /// until the next one the file is missing.
-    pub(in crate::store) async fn strands_save(&self, size: u64) -> Result<bool, Error> {
-        if !has_marks(self.key.bucket()) || !may_be_backup(self.key.key.as_str()) {
-            return Ok(false);
-        }
-        let usage = self.store.buckets().usage(self.key.bucket).await?;
-        Ok(usage.quota.bytes.is_some_and(|limit| usage.bytes.max(0).unsigned_abs() + 2 * size > limit))
     }
 
     /// Gives the version that follows `latest` its id.
@@ -72,50 +72,70 @@ impl KeyChange<'_> {
             && may_be_backup(key)
             && from.is_none_or(|from| !is_temporary(from) && is_beside(from, key));
         self.attempt.backup_key = is_backup.then(|| key.to_owned());
-        // Such a rename also makes its author the writer, so the next one must be able to tell the file from an upload.
-        let is_set_aside = is_backup || self.cause.is_rename() && from.is_none() && is_temporary(key);
+        // Such a rename or restore also makes its author the writer, so the next rename must be able to tell the file from an upload.
+        let is_rewritten = provenance == Provenance::Dated
+            && (self.cause.is_rename() || matches!(self.cause, Cause::Restore(_)));
+        let is_set_aside = is_backup || is_rewritten && is_temporary(key);
         AuthorRole::Saver.write(new, self.author().filter(|_| is_set_aside).as_ref());
         self.attempt.moves_id = self.cause.is_rename() && !is_backup;
-        self.attempt.follows_other_author = from.is_some() && AuthorRole::Writer.read(new) != self.author();
+        let is_own = |version: &records::Object| AuthorRole::Writer.read(version) == self.author();
+        self.attempt.follows_other_author = match latest.filter(|_| self.attempt.own_temporary.is_some()) {
+            // A marker without an id only repeats a deletion.
+            Some(marker) => !is_own(marker) || FileId::stored_in(marker).is_none(),
+            None => from.is_some() && !is_own(new),
+        };
         // An earlier attempt may have given a client's new version an id.
         let own = FileId::stored_in(new).filter(|_| !self.writes_new_content());
+        if self.writes_new_content() {
+            MoveOrigin::clear(&mut new.body.user_metadata);
+        }
         // An earlier attempt has replaced the id of a backup file already.
         let saved = own.or_else(|| FileId::saved_in(new)).filter(|_| is_backup);
         FileId::store_saved(saved, &mut new.body.user_metadata);
-        let id = match latest {
-            _ if is_backup => None,
-            Some(replaced) if !replaced.head.is_delete_marker => FileId::stored_in(replaced),
-            _ if is_temporary(key) || matches!(self.cause, Cause::Restore(_)) => own,
+        let (id, origins) = match latest {
+            _ if is_backup => (None, Vec::new()),
+            Some(replaced) if !replaced.head.is_delete_marker => {
+                (FileId::stored_in(replaced), MoveOrigin::all_of(replaced))
+            }
+            _ if is_temporary(key) || matches!(self.cause, Cause::Restore(_)) => (own, Vec::new()),
             marker => {
-                let saved = match marker {
+                let (saved, origins) = match marker {
                     _ if self.author() == Some(Author::Visitor) => None,
                     Some(marker) => self.hidden_by_save(marker).filter(|_| own.is_none()),
                     None => self.removed_by_save(from, new.head.modified).await?,
-                };
-                Some(saved.or(own).unwrap_or_else(|| FileId::random(&*self.store.entropy)))
+                }
+                .unzip();
+                let id = saved.or(own).unwrap_or_else(|| FileId::random(&*self.store.entropy));
+                (Some(id), origins.unwrap_or_default())
             }
         };
         FileId::store(id, &mut new.body.user_metadata);
+        MoveOrigin::add(origins, &mut new.body.user_metadata);
         Ok(())
     }
 
-    /// Gives a delete marker the id of the file that it hides, unless a rename takes that along.
+    /// Gives a delete marker the ids of the file and of the version that it hides, unless a rename takes those along.
     pub(super) fn leave_id(&self, marker: &mut records::Object, hidden: Option<&Object>) {
         let (bucket, key) = (self.key.bucket, self.key.key.as_str());
         let hidden = hidden.filter(|it| !it.record.head.is_delete_marker && !self.attempt.moves_id);
-        if let Some(hidden) = hidden.filter(|_| has_marks(self.key.bucket()) && !is_folder(key)) {
+        let Some(hidden) = hidden.filter(|_| has_marks(self.key.bucket())) else { return };
+        if !self.cause.is_rename() {
+            note_hidden(marker, &hidden.record.head);
+        }
+        if !is_folder(key) {
             FileId::store(Some(FileId::of(bucket, key, &hidden.record)), &mut marker.body.user_metadata);
+            MoveOrigin::add(MoveOrigin::all_of(&hidden.record), &mut marker.body.user_metadata);
             AuthorRole::Saver.write(marker, self.attempt.backup_key.as_ref().and(self.author()).as_ref());
         }
     }
 
-    /// Returns the id of the file that has left the key in an earlier step of the save that this change completes. The new content
+    /// Returns the identity of the file that has left the key in an earlier step of the save that this change completes. The new content
     /// was written at `written`, under the key `from` if it arrives by a rename.
     async fn removed_by_save(
         &mut self,
         from: Option<&str>,
         written: Timestamp,
-    ) -> Result<Option<FileId>, Error> {
+    ) -> Result<Option<SavedIdentity>, Error> {
         let (trash, key, now) = (self.store.trash(), self.key.key.as_str(), self.store.now());
         if !from.map_or(self.writes_new_content(), |from| is_beside(key, from)) {
             return Ok(None);
@@ -142,16 +162,18 @@ impl KeyChange<'_> {
                 self.attempt.save.is_some()
             }
         };
-        Ok(is_same_file.then(|| FileId::of(self.key.bucket, key, &last.version.record)))
+        let removed = &last.version.record;
+        Ok(is_same_file.then(|| (FileId::of(self.key.bucket, key, removed), MoveOrigin::all_of(removed))))
     }
 
     /// The same with versioning. Only the lack of an id then shows that a renamed file was a temporary one.
-    fn hidden_by_save(&self, marker: &records::Object) -> Option<FileId> {
+    fn hidden_by_save(&self, marker: &records::Object) -> Option<SavedIdentity> {
         let is_recent = self.store.now().distance(marker.head.modified) <= SAVE_TIME;
         let is_saver = AuthorRole::Saver.read(marker).is_some_and(|saver| Some(saver) == self.author());
-        let is_save = self.attempt.renames_own_temporary || is_saver && self.writes_new_content();
+        let is_save = self.attempt.own_temporary.is_some() || is_saver && self.writes_new_content();
         FileId::stored_in(marker)
             .filter(|id| is_recent && (is_save || self.attempt.renames_backup_of == Some(*id)))
+            .map(|id| (id, MoveOrigin::all_of(marker)))
     }
 
     /// Returns the file that gets its links and shares back if this change deletes its backup file, with versioning. One person must

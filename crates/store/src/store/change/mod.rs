@@ -16,6 +16,7 @@
 mod effects;
 mod identity;
 mod placement;
+mod quota;
 mod tree;
 
 use std::time::Duration;
@@ -40,6 +41,7 @@ pub(crate) use effects::KeptVersion;
 pub(crate) use effects::Provenance;
 pub(crate) use effects::VersionTransition;
 pub(super) use effects::store_copy_states;
+pub(super) use quota::room_for_rename;
 
 /// The reason for a change. It selects the effects.
 #[derive(Debug, Clone, Copy)]
@@ -80,6 +82,8 @@ struct ChangeAttempt {
     follows_conflict: bool,
     changes_versions: bool,
     needs_quota: bool,
+    /// `true` if it continues work that the quota has admitted as a whole.
+    is_admitted: bool,
     /// `true` if the change is a client's own write into a home or team folder, which must keep the rules of these.
     is_client_write: bool,
     /// `true` if it renames a temporary file to its real name. A refusal would leave that name without a file.
@@ -90,8 +94,8 @@ struct ChangeAttempt {
     save: Option<Box<PendingSave>>,
     /// `true` if another person has made an earlier step of what looks like a save. No link or share returns then.
     follows_other_author: bool,
-    /// `true` if, with versioning, its author renames a temporary file that they have uploaded beside the new key.
-    renames_own_temporary: bool,
+    /// With versioning, the key and the date of the temporary file that it renames, if its author has uploaded that beside the new key.
+    own_temporary: Option<Box<(String, Timestamp)>>,
     /// With versioning, the id of the file whose backup file it renames.
     renames_backup_of: Option<FileId>,
     /// `true` if it renames a file, which takes its id along.

@@ -20,6 +20,10 @@ use crate::store::file_ids::FileId;
 use crate::store::folder_marks;
 use crate::store::receipts::Receipt;
 use crate::store::sharing::is_folder;
+use crate::store::trash::key_history::is_save;
+use crate::store::trash::moves::MoveOrigin;
+use crate::store::trash::saves::is_beside;
+use crate::store::trash::saves::may_be_backup;
 
 /// Input of [`ObjectIndex::rename_object`].
 #[derive(Debug, Clone, Copy)]
@@ -67,6 +71,9 @@ impl<'a> ObjectIndex<'a> {
         object.body.retention = Retention::stricter(object.body.retention, retention);
         let id = FileId::moving((&bucket.record, from.as_str()), &source.record, &bucket.record);
         FileId::store(id, &mut object.body.user_metadata);
+        if folder_marks::has_marks(&bucket.record) {
+            Box::pin(self.note_origin(input, &mut object.body.user_metadata)).await?;
+        }
         let Some(mut pending) = self.sharing_content(&source.record, object).await? else {
             return Ok(CopyOutcome::SourceChanged);
         };
@@ -94,7 +101,7 @@ impl<'a> ObjectIndex<'a> {
                 // The previous version of the new key becomes noncurrent at this date.
                 (pending.object.head.modified, provenance) = (self.store.clock.now(), Provenance::Dated);
                 change.note_source(keys.0, &source.record);
-                if Box::pin(change.strands_save(source.record.head.size)).await? {
+                if !Box::pin(change.admit_rename((keys.0, &source.record.head), self.is_task)).await? {
                     return Err(UpdateError::OverQuota);
                 }
             }
@@ -115,6 +122,24 @@ impl<'a> ObjectIndex<'a> {
             self.store.receipts().limit(bucket.record.id).await;
         }
         Ok(outcome)
+    }
+
+    /// Leads a renamed file to its noncurrent versions, which stay under the old key. The steps of a save need no origin, because the
+    /// file keeps its key.
+    async fn note_origin(
+        self,
+        RenameInput { bucket, from, source, to, .. }: RenameInput<'_>,
+        metadata: &mut Vec<(String, String)>,
+    ) -> Result<(), Error> {
+        let (from, to) = (from.as_str(), to.as_str());
+        let age = self.store.now().distance(source.record.head.modified);
+        let is_step_of_save =
+            may_be_backup(to) && is_beside(from, to) || is_save(from, to, age) && is_beside(to, from);
+        if bucket.record.versioning()? != Versioning::Never && !is_folder(from) && !is_step_of_save {
+            let origin = self.store.trash().origin_of((&bucket.record, from), &source.record).await;
+            MoveOrigin::add(Vec::from_iter(origin), metadata);
+        }
+        Ok(())
     }
 
     /// Lets an object with lost content move only to a key that is free at the commit.

@@ -111,7 +111,7 @@ fn drop_own_temporaries(changes: &mut Vec<FileActivity>) {
 impl Trash<'_> {
     /// Returns the changes that a file had before its present content, also under its earlier keys.
     pub async fn file_activity(self, bucket: BucketId, key: &str) -> Result<Vec<FileActivity>, Error> {
-        let mut entries = self.entries_of_file(bucket, key).await?;
+        let mut entries = self.entries_of_file(bucket, (key.to_owned(), FileAt::Now)).await?;
         entries.retain(|entry| entry.name.key == key || !is_temporary(&entry.name.key));
         let versions = self.version_rows(keys::versions_of(bucket, key), None).await?;
         let versions =

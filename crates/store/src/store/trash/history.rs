@@ -28,7 +28,7 @@ use crate::store::trash::entries::TrashEntry;
 use crate::store::trash::entries::write_rows;
 
 /// Number of earlier versions that a file shows.
-pub(super) const VERSIONS_MAX: usize = 200;
+pub const VERSIONS_MAX: usize = 200;
 
 /// Number of renames that the list of versions follows.
 const RENAMES_MAX: usize = 64;
@@ -71,12 +71,21 @@ impl Trash<'_> {
 
     /// Returns the earlier versions of a file, newest first. Those from before a rename have its earlier key.
     pub async fn versions(self, bucket: BucketId, key: &str) -> Result<Vec<TrashEntry>, Error> {
+        self.versions_of(bucket, (key.to_owned(), FileAt::Now)).await
+    }
+
+    /// The same for any of the files that have had a key.
+    pub(super) async fn versions_of(
+        self,
+        bucket: BucketId,
+        file: FilePlace,
+    ) -> Result<Vec<TrashEntry>, Error> {
         // Windows and davfs2 create a file empty before they write the content.
         let is_placeholder = |TrashEntry { name, version }: &TrashEntry| {
             let head = &version.record.head;
             head.size == 0 && (is_temporary(&name.key) || name.id.at.distance(head.modified) <= SAVE_TIME)
         };
-        let entries = self.entries_of_file(bucket, key).await?;
+        let entries = self.entries_of_file(bucket, file).await?;
         let mut versions =
             Vec::from_iter(entries.into_iter().filter(|entry| entry.is_removal() && !is_placeholder(entry)));
         versions.sort_by_key(|entry| std::cmp::Reverse(entry.name.id));
@@ -84,9 +93,13 @@ impl Trash<'_> {
         Ok(versions)
     }
 
-    /// Returns the entries that the file with a key has got, also at its earlier keys.
-    pub(super) async fn entries_of_file(self, bucket: BucketId, key: &str) -> Result<Vec<TrashEntry>, Error> {
-        let (mut entries, mut next) = (Vec::new(), VecDeque::from([(key.to_owned(), FileAt::Now)]));
+    /// Returns the entries that a file has got, also at its earlier keys.
+    pub(super) async fn entries_of_file(
+        self,
+        bucket: BucketId,
+        file: FilePlace,
+    ) -> Result<Vec<TrashEntry>, Error> {
+        let (mut entries, mut next) = (Vec::new(), VecDeque::from([file]));
         for _ in 0..=RENAMES_MAX {
             let Some(place) = next.pop_front() else { break };
             entries.extend(self.trace(bucket, place, &mut next).await?);

@@ -6,7 +6,7 @@
 //!
 //! In a home or team folder, the log is also the history of the files: `pages` reads it, `key_history` finds them in it, `history` shows them to
 //! people, `saves` keeps a file whole through a save, `returns` recognises it after a restore, and `budgets` and `thinning` bound the size. `versioned` adds the versions of a bucket that has them.
-//! `activity` tells who has made the changes.
+//! `moves` finds those that a file had in another bucket. `activity` tells who has made the changes.
 //!
 //! Invariants:
 //! - An entry owns the content of its version. Only rows and references move; no bytes are copied.
@@ -22,8 +22,9 @@ mod emptying;
 pub mod entries;
 mod erasures;
 pub(crate) mod expiry;
-mod history;
+pub mod history;
 pub mod key_history;
+pub mod moves;
 pub mod pages;
 mod returns;
 pub mod same_content;

@@ -1,5 +1,7 @@
 //! Finds out what has happened to a file or folder since its deletion, so that only the same one gets its links and shares back.
 
+use std::time::Duration;
+
 use super::Trash;
 use super::entries::TrashEntry;
 use super::key_history::KeyHistory;
@@ -13,8 +15,12 @@ use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
+use crate::s3::versioning::Versioning;
 use crate::store::Error;
 use crate::store::Object;
+
+/// Time after the deletion of a folder's marker within which its task has deleted all files.
+const DELETION_TIME: Duration = Duration::from_secs(3600);
 
 /// Returns whether a file has come into a folder after the deletion of its marker. `entries` are those of the file's key.
 fn is_newer_than(folder: TrashId, file: &records::Object, entries: &[TrashEntry]) -> bool {
@@ -44,6 +50,9 @@ impl KeyHistory {
 impl Trash<'_> {
     /// Returns whether an entry exists, and people have not deleted it for good.
     pub(in crate::store) async fn is_visible(self, entry: &TrashKey) -> Result<bool, Error> {
+        if self.last_hidden(entry.bucket, &entry.key).await?.is_some_and(|(it, _)| it.name == *entry) {
+            return Ok(true);
+        }
         let history = self.history(entry.bucket, &entry.key).await?;
         let mut entries = history.entries.iter().zip(&history.stages);
         Ok(entries.any(|(it, stage)| it.name == *entry && *stage != TrashStage::Purged))
@@ -51,6 +60,9 @@ impl Trash<'_> {
 
     /// Returns whether nothing has happened to a key since this entry.
     pub(in crate::store) async fn is_last(self, entry: &TrashKey) -> Result<bool, Error> {
+        if let Some((hidden, current)) = self.last_hidden(entry.bucket, &entry.key).await? {
+            return Ok(hidden.name == *entry && current.is_none());
+        }
         Ok(self.last_entries(entry.bucket, &entry.key).await?.last().is_some_and(|last| last.name == *entry))
     }
 
@@ -60,6 +72,11 @@ impl Trash<'_> {
         deletion: &TrashKey,
         started: Timestamp,
     ) -> Result<Option<Object>, Error> {
+        if let Some((undone, current)) = self.undone_deletion(deletion.bucket, &deletion.key).await? {
+            return Ok(
+                (undone.name == *deletion && current.record.head.modified >= started).then_some(current)
+            );
+        }
         let current = self.store.objects().read_row(keys::current(deletion.bucket, &deletion.key)).await?;
         let history = self.history(deletion.bucket, &deletion.key).await?;
         let has_returned = history
@@ -72,24 +89,51 @@ impl Trash<'_> {
     /// written after its `marker` returned, in a restore that began at `started`, do not count.
     pub(in crate::store) async fn last_complete(
         self,
+        bucket: &records::Bucket,
         (folder, marker): (&TrashKey, &Object),
         started: Timestamp,
     ) -> Result<Option<Timestamp>, Error> {
         // A date can be in the future, and a revision also changes with the tags, so neither suffices.
         let is_later = |file: &Object| file.record.head.modified > started && file.revision > marker.revision;
+        let has_versioning = self.store.buckets().usage(folder.bucket).await?.versioning != Versioning::Never;
+        // Only the trash shows that a client has uncovered an earlier version by deleting later ones.
+        if has_versioning && self.complete_since(bucket).await?.is_none_or(|since| since > folder.id.at) {
+            return Ok(None);
+        }
         let (mut complete, mut after) = (folder.id.at, folder.key.clone());
         loop {
             let files = self.store.current_objects((folder.bucket, &folder.key), Some(&after), PAGE).await?;
             for (key, file) in &files {
-                match self.history(folder.bucket, key).await?.return_after(folder.id) {
-                    Some((removal, _)) => complete = complete.min(removal.name.id.at),
-                    None if is_later(file) => {}
+                match self.removal_time(folder, key, has_versioning).await? {
+                    Some(removed) => complete = complete.min(removed),
+                    // With versioning, a restored file has a new date too.
+                    None if is_later(file) && !has_versioning => {}
                     None => return Ok(None),
                 }
             }
             let Some((last, _)) = files.into_iter().nth(PAGE - 1) else { return Ok(Some(complete)) };
             after = last;
         }
+    }
+
+    /// Returns the time at which a restored file had been removed, or `None` unless it was in its folder before that was deleted.
+    async fn removal_time(
+        self,
+        folder: &TrashKey,
+        key: &str,
+        has_versioning: bool,
+    ) -> Result<Option<Timestamp>, Error> {
+        let history = self.history(folder.bucket, key).await?;
+        if has_versioning {
+            let undone = self.undone_deletion(folder.bucket, key).await?.map(|(entry, _)| entry);
+            // A client can uncover a version, and then delete it again.
+            let was_inside = |TrashEntry { name, version }: &TrashEntry| {
+                !is_newer_than(folder.id, &version.record, &history.entries)
+                    && name.id.at <= folder.id.at.plus(DELETION_TIME)
+            };
+            return Ok(undone.filter(was_inside).map(|entry| entry.name.id.at));
+        }
+        Ok(history.return_after(folder.id).map(|(removal, _)| removal.name.id.at))
     }
 
     /// Returns whether one of these deleted files was never in the folder that has the name of its own now.

@@ -348,15 +348,17 @@ impl Trash<'_> {
         Ok(Some(lock))
     }
 
-    /// Refuses a version with `reason` if it lacks files in the archive. An unreachable archive fails this version, and no other.
+    /// Refuses a version with `reason` if it lacks files in the archive, or has known damage. An unreachable archive fails this version, and no other.
     async fn verify_archived(
         self,
         version: &records::Object,
         reason: &str,
     ) -> Result<(), UpdateError<String>> {
         let Some(archived) = &version.body.archived else { return Ok(()) };
+        let reads_all = self.store.archive_queue().is_suspect(archived.id);
         for blob in self.store.objects().blobs_of(version).await?.unwrap_or_default() {
-            let verified = self.store.archive_queue().verify_part((archived.id, blob), false, &Unthrottled);
+            let verified =
+                self.store.archive_queue().verify_part((archived.id, blob), reads_all, &Unthrottled);
             Box::pin(verified).await.map_err(|error| match error {
                 Error::Damaged { .. } => UpdateError::Refused(reason.to_owned()),
                 error => UpdateError::Refused(format!(

@@ -19,12 +19,31 @@ use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
+use crate::meta::records::ObjectHead;
 use crate::store::Error;
 use crate::store::Object;
+use crate::store::file_ids::FileId;
 use crate::store::sharing::is_folder;
 
 /// Entries in the order of their keys, and the key after which the next page begins.
 pub type EntryPage = (Vec<TrashEntry>, Option<String>);
+
+/// Name of the user metadata in which the delete marker of a deletion has the id of the version that it hides.
+const HIDDEN_VERSION: &str = ":hides";
+
+/// Records the version that a deletion hides. If a client deletes that version, the marker hides an earlier one.
+pub(in crate::store) fn note_hidden(marker: &mut records::Object, hidden: &ObjectHead) {
+    marker.body.user_metadata.push((HIDDEN_VERSION.to_owned(), hidden.version.to_string()));
+}
+
+/// Returns the id of the entry for a version that `next` has made noncurrent.
+pub(in crate::store) fn entry_id(version: &ObjectHead, next: &ObjectHead) -> TrashId {
+    let kind = if next.is_delete_marker { TrashKind::Deleted } else { TrashKind::Removed };
+    // The number only tells apart the versions of one millisecond.
+    let position = version.version.position();
+    let number = (position >> 64) as u32 ^ position as u32;
+    TrashId { at: next.modified, number, flags: TrashFlags::empty(), kind }
+}
 
 /// Returns the entries for the versions behind the latest one of a key, newest first. Each has the time of its successor.
 fn as_entries((bucket, key): (BucketId, &str), latest: &Object, mut older: Vec<Object>) -> Vec<TrashEntry> {
@@ -32,11 +51,7 @@ fn as_entries((bucket, key): (BucketId, &str), latest: &Object, mut older: Vec<O
     older.sort_by_key(|Object { record, .. }| (Reverse(record.head.modified), record.head.version.is_null()));
     let successors = std::iter::once(latest).chain(&older);
     let entry = |(version, Object { record: next, .. }): (&Object, &Object)| {
-        let kind = if next.head.is_delete_marker { TrashKind::Deleted } else { TrashKind::Removed };
-        // The number only tells apart the versions of one millisecond.
-        let position = version.record.head.version.position();
-        let number = (position >> 64) as u32 ^ position as u32;
-        let id = TrashId { at: next.head.modified, number, flags: TrashFlags::empty(), kind };
+        let id = entry_id(&version.record.head, &next.head);
         TrashEntry { name: TrashKey { bucket, key: key.to_owned(), id }, version: version.clone() }
     };
     older.iter().zip(successors).map(entry).filter(TrashEntry::is_removal).collect()
@@ -96,14 +111,53 @@ impl Trash<'_> {
         Ok(all)
     }
 
+    /// Returns the entry for the newest noncurrent version of a key if a deletion has hidden that very version, and the current object.
+    pub(super) async fn last_hidden(
+        self,
+        bucket: BucketId,
+        key: &str,
+    ) -> Result<Option<(TrashEntry, Option<Object>)>, Error> {
+        let rows = self.version_rows(keys::versions_of(bucket, key), None).await?;
+        let mut older = Vec::from_iter(rows.into_iter().map(|(_, version)| version));
+        let notes = older.iter().flat_map(|version| &version.record.body.user_metadata);
+        let hidden =
+            Vec::from_iter(notes.filter(|(name, _)| name == HIDDEN_VERSION).map(|(_, id)| id.clone()));
+        if hidden.is_empty() {
+            return Ok(None);
+        }
+        let current = self.store.objects().read_row(keys::current(bucket, key)).await?;
+        let latest = current.clone().unwrap_or_else(|| older.remove(0));
+        let is_hidden = |entry: &TrashEntry| {
+            entry.name.id.kind == TrashKind::Deleted
+                && hidden.contains(&entry.version.record.head.version.to_string())
+        };
+        let newest = as_entries((bucket, key), &latest, older).into_iter().next();
+        Ok(newest.filter(is_hidden).map(|entry| (entry, current)))
+    }
+
+    /// Returns the deletion that the current object of a key has undone, and that object. A restore with versioning writes a copy of
+    /// the hidden version.
+    pub(super) async fn undone_deletion(
+        self,
+        bucket: BucketId,
+        key: &str,
+    ) -> Result<Option<(TrashEntry, Object)>, Error> {
+        let Some((entry, Some(current))) = self.last_hidden(bucket, key).await? else {
+            return Ok(None);
+        };
+        let file = |Object { record, .. }: &Object| (FileId::of(bucket, key, record), record.head.etag);
+        Ok((file(&entry.version) == file(&current)).then_some((entry, current)))
+    }
+
     async fn noncurrent_versions(self, bucket: BucketId, key: &str) -> Result<Vec<TrashEntry>, Error> {
         let rows = self.version_rows(keys::versions_of(bucket, key), None).await?;
-        let older = Vec::from_iter(rows.into_iter().map(|(_, version)| version));
+        let mut older = Vec::from_iter(rows.into_iter().map(|(_, version)| version));
         if older.is_empty() {
             return Ok(Vec::new());
         }
         let current = self.store.objects().read_row(keys::current(bucket, key)).await?;
-        Ok(current.map(|current| as_entries((bucket, key), &current, older)).unwrap_or_default())
+        let latest = current.unwrap_or_else(|| older.remove(0));
+        Ok(as_entries((bucket, key), &latest, older))
     }
 
     pub(super) async fn version_rows(

@@ -42,6 +42,7 @@ const folderAddress = ({ bucket, key }) => `#/files/${[bucket, ...key.slice(0, k
 /** @param {ShareLink} link */
 function endOf(link) {
   if (!hasEnded(link)) return link.expires ? html`<${Time} date=${link.expires} />` : t('sharing.never');
+  if (link.suspended && !hasEnded({ ...link, revoked: false })) return html`<span class="badge">${t('sharing.suspended')}</span><br /><small>${t('sharing.whySuspended')}</small>`;
   return html`<span class="badge">${t('sharing.ended')}</span>${link.revoked && link.token && html`<br /><small>${t('sharing.whyRevoked')}</small>`}`;
 }
 
@@ -62,7 +63,7 @@ export default function Shares() {
   const [showsAll, setShowsAll] = useState(false);
   const { data, error, isLoading, reload } = useLoad(showsAll ? listAll : listOwn, [showsAll]);
   const links = data?.toSorted((a, b) => (a.created < b.created ? 1 : -1)) ?? [];
-  const renewable = links.filter(link => link.revoked && link.token && !link.out_of_reach && !hasEnded({ ...link, revoked: false }));
+  const renewable = links.filter(link => link.revoked && link.token && !link.suspended && !hasEnded({ ...link, revoked: false }));
   const renew = () => openDialog(close => html`<${Renewal} links=${renewable} close=${close} />`).then(reload);
   const columns = [
     {

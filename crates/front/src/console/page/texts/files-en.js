@@ -123,6 +123,7 @@ export default {
     keepBothHint: '“Keep both” adds a number to the new name.',
     linksStay: 'People with a link to a replaced file, or a share of it, get the new one.',
     foldersStay: 'Folders are never replaced or merged.',
+    versionsIncomplete: 'The versions from before this file was moved here are unavailable at the moment. Try again later.',
     noVersions: 'There are none. When this file is replaced, the old one appears here.',
     versionsHint: 'If you restore one, the current file becomes an older version.',
     replacedAt: 'replaced',
@@ -241,6 +242,8 @@ export default {
     renewAll: 'Renew links',
     renew: 'Renew',
     renewText: 'These links will work again at their old addresses. Clear the box of any link that you did not make yourself.',
+    suspended: 'Suspended',
+    whySuspended: 'It can work again if its owner regains the right to share the file. Revoke it to end it for good.',
     whyRevoked: 'A password, key or permission has changed. To use it again, choose “Change” and save.',
   },
   places: {

@@ -120,6 +120,7 @@ export default {
     keepBothHint: '“保留两者”会在新名称后加上序号。',
     linksStay: '被替换文件的链接和共享将指向新文件。',
     foldersStay: '文件夹不会被替换或合并。',
+    versionsIncomplete: '暂时无法读取此文件移动到这里之前的版本，请稍后重试。',
     noVersions: '暂无历史版本。此文件被替换后，旧文件会出现在这里。',
     versionsHint: '恢复某个版本后，当前文件会成为历史版本。',
     replacedAt: '替换于',
@@ -238,6 +239,8 @@ export default {
     renewAll: '重新启用链接',
     renew: '重新启用',
     renewText: '这些链接将以原地址重新生效。如果某个链接不是您本人创建的，请取消勾选。',
+    suspended: '已暂停',
+    whySuspended: '所有者重新获得共享该文件的权限后，链接可能恢复生效。如需永久停用，请撤销链接。',
     whyRevoked: '密码、密钥或权限已变更。如需继续使用，请选择“修改”并保存。',
   },
   places: {

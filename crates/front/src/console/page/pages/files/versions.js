@@ -72,7 +72,7 @@ export function Versions({ entries: [entry], place, close }) {
 
 /** What a file was before it was replaced, as the trash keeps it. @param {import('./dialogs.js').Properties} properties */
 export function EarlierVersions({ entries: [{ key, name }], place: { bucket, reload }, close }) {
-  /** @type {(signal: AbortSignal) => Promise<{ versions: { id: string, size: number, date: string, replaced: string, author: import('./author.js').Author | null }[] }>} */
+  /** @type {(signal: AbortSignal) => Promise<{ versions: { id: string, size: number, date: string, replaced: string, author: import('./author.js').Author | null }[], complete: boolean }>} */
   const load = signal => fileCall('versions', { bucket, key }, signal);
   const { data, error } = useLoad(load, [key]);
   const [failure, setFailure] = useState(/** @type {any} */ (null));
@@ -91,7 +91,8 @@ export function EarlierVersions({ entries: [{ key, name }], place: { bucket, rel
   const open = (/** @type {number} */ index) => openLoaded(import('../preview/viewer.js'), 'Viewer', { bucket, files, first: files[index], tools });
   return html`<${Dialog} title=${t('files.versionsTitle', { name })} onClose=${close}>
     <${Trouble} error=${error ?? failure} />
-    ${data && html`<p class="muted">${t(data.versions.length > 0 ? 'files.versionsHint' : 'files.noVersions')}</p>`}
+    ${data && !data.complete && html`<p class="problem">${t('files.versionsIncomplete')}</p>`}
+    ${data?.complete && html`<p class="muted">${t(data.versions.length > 0 ? 'files.versionsHint' : 'files.noVersions')}</p>`}
     ${data && data.versions.length > 0 && html`<ul class="list">
       ${data.versions.map((version, index) => html`<li key=${version.id} class="wraps">
         <span class="grow"><${Time} date=${version.date} /><br /><small>${size(version.size)} · ${t('files.replacedAt')} <${Time} date=${version.replaced} /><${Byline} author=${version.author} /></small></span>
