@@ -201,6 +201,7 @@ pub use jobs::lease::Shard;
 pub use jobs::lease_holder::LeaseHolder;
 pub use jobs::lifecycle::DueLifecycleTask;
 pub use jobs::queue_cursor::QueueCursor;
+pub use jobs::refused_events::EventBacklog;
 pub use jobs::refused_events::EventId;
 pub use jobs::replication::EXISTING;
 pub use jobs::replication::ExistingVersion;

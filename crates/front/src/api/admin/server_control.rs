@@ -204,12 +204,11 @@ async fn event_target_document(
     status: EventTargetStatus,
 ) -> Result<wire::EventTarget, store::Error> {
     let EventTargetStatus { definition, delivery, is_elsewhere } = status;
-    let (waiting, oldest) = store.job_state().waiting_events(&definition.arns()).await?;
+    let store::EventBacklog { waiting, oldest, aside } = store.job_state().event_backlog(&definition).await?;
     let delivery = match is_elsewhere {
         true => store.job_state().event_delivery(&definition.arn()).await?.unwrap_or_default(),
         false => delivery,
     };
-    let aside = store.job_state().count_refused_events(&definition.arn()).await?;
     let last_error = delivery.last_error.or(aside.reason).map(|reason| match aside.refused {
         0 => reason,
         count => {
@@ -224,8 +223,8 @@ async fn event_target_document(
         id: definition.id,
         hosts: definition.hosts,
         setting: definition.setting,
-        waiting: waiting as u64 + aside.refused + aside.held,
-        oldest: oldest.into_iter().chain(aside.oldest).min().map(date::iso),
+        waiting,
+        oldest: oldest.map(date::iso),
         delivered: delivery.delivered,
         rate: delivery.last_minute as f64 / 60.0,
         last_delivered: delivery.last_delivered.map(date::iso),

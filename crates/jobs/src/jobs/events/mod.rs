@@ -154,15 +154,13 @@ impl EventDeliveryJob {
         // In shared mode, the server that delivers to a target reports it.
         for status in self.targets.statuses().into_iter().filter(|status| !status.is_elsewhere) {
             let (target, delivery) = (status.definition.arn(), status.delivery);
-            let (waiting, oldest) = self.store.job_state().waiting_events(&status.definition.arns()).await?;
             self.store.job_state().save_event_delivery(&target, &delivery).await?;
-            let aside = self.store.job_state().count_refused_events(&target).await?;
-            let oldest = oldest.into_iter().chain(aside.oldest).min();
-            let age = oldest.map(|oldest| self.store.shared_time().since(oldest));
-            refused.push((target.clone(), aside.refused));
+            let backlog = self.store.job_state().event_backlog(&status.definition).await?;
+            let age = backlog.oldest.map(|oldest| self.store.shared_time().since(oldest));
+            refused.push((target.clone(), backlog.aside.refused));
             figures.push(EventTargetFigures {
                 target,
-                waiting: waiting as u64 + aside.refused + aside.held,
+                waiting: backlog.waiting,
                 oldest_seconds: age.unwrap_or_default().as_secs(),
                 last_minute: delivery.last_minute,
                 is_failing: delivery.last_error.is_some(),

@@ -100,3 +100,22 @@ fn a_new_task_finds_the_refused_events_and_a_dropped_one_frees_its_object() {
         assert!(got.len() == 1 && got[0].id.starts_with(&format!("{:016X}", rows[1].0.sequencer)), "{got:?}");
     });
 }
+
+#[test]
+fn events_count_once_while_they_are_set_aside() {
+    with_targets(async |fixture, [one, _], mut job| {
+        let names: Vec<String> = (0..300).map(|number| format!("bad-{number}")).collect();
+        one.refuses.replace(names.iter().map(|name| format!("bucket/{name}")).collect());
+        put(&fixture, &names.iter().map(String::as_str).collect::<Vec<_>>()).await;
+        job.advance().await.unwrap();
+        let target = job.targets.statuses().remove(0).definition;
+        loop {
+            let backlog = fixture.store.job_state().event_backlog(&target).await.unwrap();
+            assert_eq!(backlog.waiting, 300);
+            if backlog.aside.refused == 300 {
+                break;
+            }
+            tokio::task::yield_now().await;
+        }
+    });
+}

@@ -344,16 +344,21 @@ impl<'a> JobState<'a> {
     /// Returns how many events wait for a target with these ARNs, and the time of the oldest. In each queue, no more than
     /// [`WAITING_MAX`] are counted.
     pub async fn waiting_events(self, arns: &[String]) -> Result<(usize, Option<Timestamp>), Error> {
-        let (mut waiting, mut oldest) = (0, None);
+        self.waiting_rows(arns).await.map(|(rows, oldest)| (rows.len(), oldest))
+    }
+
+    /// The same with the rows of these events.
+    pub(super) async fn waiting_rows(
+        self,
+        arns: &[String],
+    ) -> Result<(Vec<RowKey>, Option<Timestamp>), Error> {
+        let (mut waiting, mut oldest) = (Vec::new(), None);
         for arn in arns {
             let Some((_, first)) = self.queued::<Event>(arn, None, 1).await?.pop() else { continue };
             let queue = keys::event_queue(keys::event_queue_of(arn));
-            waiting += self
-                .store
-                .metadata
-                .scan_in::<CountedEvent>(Coverage::Reachable, queue, None, WAITING_MAX)
-                .await?
-                .len();
+            let rows =
+                self.store.metadata.scan_in::<CountedEvent>(Coverage::Reachable, queue, None, WAITING_MAX);
+            waiting.extend(rows.await?.into_iter().map(|(row, _)| row));
             oldest = oldest.into_iter().chain([first.record.at]).min();
         }
         Ok((waiting, oldest))

@@ -4,6 +4,8 @@
 //! sorted by object, and those of an object in the order of its events. An event moves in one commit, so it is always in exactly
 //! one place.
 
+use std::collections::HashSet;
+
 use serde::Deserialize;
 use serde::Serialize;
 use sha2::Digest as _;
@@ -11,6 +13,7 @@ use sha2::Digest as _;
 use super::events::EVENTS_OF_COMMIT;
 use super::events::WAITING_MAX;
 use crate::base::Timestamp;
+use crate::config::EventTarget;
 use crate::meta::Expect;
 use crate::meta::ParsedKey;
 use crate::meta::RowKey;
@@ -82,6 +85,15 @@ pub struct RefusedCount {
     pub reason: Option<String>,
 }
 
+/// The events that a target has not confirmed.
+#[derive(Debug)]
+pub struct EventBacklog {
+    /// Their number, in the queues and beside them.
+    pub waiting: u64,
+    pub oldest: Option<Timestamp>,
+    pub aside: RefusedCount,
+}
+
 /// Returns the ARN of the target and the id in the key of a row.
 fn parse_row(row: &RowKey) -> Option<(String, EventId)> {
     let Some(ParsedKey::System(name)) = row.parse() else { return None };
@@ -92,6 +104,17 @@ fn parse_row(row: &RowKey) -> Option<(String, EventId)> {
 fn prefix(arn: &str, object: Option<u64>) -> RowKey {
     let object = object.map(|object| format!("{object:016x}")).unwrap_or_default();
     keys::refused_events(&format!("{arn}/{object}"))
+}
+
+fn count(rows: &[(RowKey, Stored<RefusedEventHead>)]) -> RefusedCount {
+    let states = || rows.iter().map(|(_, head)| &head.record.0);
+    let refused = || states().filter(|state| state.attempts > 0);
+    RefusedCount {
+        refused: refused().count() as u64,
+        held: (rows.len() - refused().count()) as u64,
+        oldest: states().map(|state| state.happened).min(),
+        reason: refused().max_by_key(|state| state.last).map(|state| state.reason.clone()),
+    }
 }
 
 impl JobState<'_> {
@@ -133,14 +156,30 @@ impl JobState<'_> {
     /// Counts the events of a target.
     #[doc(hidden)]
     pub async fn count_refused_events(self, arn: &str) -> Result<RefusedCount, Error> {
-        let rows = self.store.metadata.scan::<RefusedEventHead>(prefix(arn, None), None, WAITING_MAX).await?;
-        let states = || rows.iter().map(|(_, head)| &head.record.0);
-        let refused = || states().filter(|state| state.attempts > 0);
-        Ok(RefusedCount {
-            refused: refused().count() as u64,
-            held: (rows.len() - refused().count()) as u64,
-            oldest: states().map(|state| state.happened).min(),
-            reason: refused().max_by_key(|state| state.last).map(|state| state.reason.clone()),
+        Ok(count(&self.store.metadata.scan(prefix(arn, None), None, WAITING_MAX).await?))
+    }
+
+    /// Counts all events that wait for a target. One that is set aside meanwhile counts once.
+    #[doc(hidden)]
+    pub async fn event_backlog(self, target: &EventTarget) -> Result<EventBacklog, Error> {
+        // Events only leave the queues, so this order misses none.
+        let (queued, oldest) = self.waiting_rows(&target.arns()).await?;
+        let rows = self.store.metadata.scan(prefix(&target.arn(), None), None, WAITING_MAX).await?;
+        let (aside, sequencers) = (count(&rows), self.sequencers().await?);
+        let moved: HashSet<_> = rows
+            .iter()
+            .filter_map(|(row, _)| parse_row(row))
+            .map(|(_, id)| (id.sequencer, id.number))
+            .collect();
+        let has_moved = |row: &&RowKey| match row.parse() {
+            Some(ParsedKey::Event(_, commit, number)) => moved.contains(&(sequencers.of(commit), number)),
+            _ => false,
+        };
+        let waiting = queued.len() - queued.iter().filter(has_moved).count() + rows.len();
+        Ok(EventBacklog {
+            waiting: waiting as u64,
+            oldest: oldest.into_iter().chain(aside.oldest).min(),
+            aside,
         })
     }
 
