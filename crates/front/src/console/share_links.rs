@@ -100,7 +100,7 @@ pub async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, 
                 share_link::own(service, &call.context, id).await?;
             let before = ShareLinkSettings { expires, downloads_max, password: None };
             let settings = settings(call, call.document()?, before).await?;
-            share_link::change(service, &call.context, id, settings).await?;
+            Box::pin(call.service.change_link(&call.context, id, settings)).await?;
             Ok(reply(&json!({})))
         }
         ("DELETE", _, Some(id)) => {
@@ -171,10 +171,12 @@ async fn describe_all(call: &Call<'_>, links: &[ShareLinkInfo]) -> Result<Vec<Va
     let mut described = Vec::with_capacity(links.len());
     for info in links {
         let mut link = describe(info);
-        let is_revoked = call.service.iam().is_link_revoked(&info.id).await?;
-        link["revoked"] = is_revoked.into();
         let standing = Box::pin(call.service.link_standing(&call.context, info)).await?;
-        if standing != LinkStanding::Valid {
+        let is_revoked =
+            standing == LinkStanding::Superseded || call.service.iam().is_link_revoked(&info.id).await?;
+        link["revoked"] = is_revoked.into();
+        link["renewable"] = (is_revoked && standing.allows_renewal()).into();
+        if !standing.allows_renewal() {
             (link["revoked"], link["suspended"]) = (true.into(), (!is_revoked).into());
         }
         if standing == LinkStanding::OutOfReach {

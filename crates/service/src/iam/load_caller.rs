@@ -14,6 +14,7 @@ use super::home_policy;
 use super::lineage::earliest;
 use super::lineage::fingerprint;
 use super::policy::name_in_arn;
+use super::share_link::UsableShares;
 use crate::auth::CredentialError;
 use crate::auth::Secret;
 use crate::base::AccountId;
@@ -195,12 +196,22 @@ impl IamService {
         canonical_id: Arc<str>,
         name: &str,
     ) -> Result<Option<LoadedCaller>, Error> {
+        self.load_user_with((account, canonical_id), name, UsableShares::All).await
+    }
+
+    /// The same with only some of its shares.
+    pub(super) async fn load_user_with(
+        &self,
+        (account, canonical_id): (AccountId, Arc<str>),
+        name: &str,
+        usable: UsableShares<'_>,
+    ) -> Result<Option<LoadedCaller>, Error> {
         let row = self.record::<records::User>(&identity_keys::user(account, name)).await?;
         let Some(user) = row.filter(|user| !user.is_disabled) else { return Ok(None) };
         let (groups, mut shares) = (self.memberships(account, &user).await?, PolicySet::default());
-        self.add_shares(account, &user.id, &mut shares).await?;
+        self.add_shares(account, &user.id, usable, &mut shares).await?;
         for group in groups.iter().filter(|group| !group.is_disabled) {
-            self.add_shares(account, &group.id, &mut shares).await?;
+            self.add_shares(account, &group.id, usable, &mut shares).await?;
         }
         self.complete_user((account, canonical_id), user, &groups, shares).await
     }

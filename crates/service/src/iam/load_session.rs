@@ -11,6 +11,7 @@ use super::external::is_external;
 use super::lineage::earliest;
 use super::load_caller::LoadedCaller;
 use super::load_caller::PolicySet;
+use super::share_link::UsableShares;
 use super::share_link::visitor_policy;
 use super::web_identity;
 use crate::auth::CredentialError;
@@ -176,13 +177,15 @@ impl IamService {
             return Err(ended());
         }
         let canonical_id = self.canonical_id(link.account).await?.ok_or_else(ended)?;
+        let state = self.credential_state(&identity_keys::share_link_state(id)).await?;
         let mut owner = match &link.owner {
             ShareLinkOwner::Root => {
                 let root = LoadedCaller::root(Caller::root(link.account, canonical_id, ""));
                 federate(root, &format!("share-link-{id}"))?
             }
             ShareLinkOwner::User { name, id } => {
-                let user = self.load_user(link.account, canonical_id, name).await?;
+                let usable = UsableShares::OfLink(&state.lineage);
+                let user = self.load_user_with((link.account, canonical_id), name, usable).await?;
                 user.filter(|user| user.caller.user_id() == *id).ok_or_else(ended)?
             }
             ShareLinkOwner::Role { name, id, session, .. } => {
@@ -192,7 +195,6 @@ impl IamService {
         if !self.can_sign_in(link.account, &link.owner).await? {
             return Err(ended());
         }
-        let state = self.credential_state(&identity_keys::share_link_state(id)).await?;
         let limits = self.check_lineage(&state.lineage).await?.ok_or_else(ended)?;
         (owner.lineage, owner.ends, owner.changed) =
             (state.lineage, earliest(link.expires, limits.expires), state.changed);

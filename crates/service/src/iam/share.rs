@@ -24,6 +24,7 @@ use super::lineage::InheritedLimits;
 use super::load_caller::Lender;
 use super::load_caller::PolicySet;
 use super::name::Name;
+use super::share_link::UsableShares;
 use super::share_link::VISITOR_KEY;
 use super::share_link::literal;
 use super::share_offer;
@@ -203,9 +204,12 @@ impl IamService {
         &self,
         account: AccountId,
         recipient: &str,
+        usable: UsableShares<'_>,
         policies: &mut PolicySet,
     ) -> Result<(), Error> {
-        for SharePolicy { text, lender, lender_bytes } in self.share_policies(account, recipient).await? {
+        for SharePolicy { text, lender, lender_bytes } in
+            self.share_policies(account, recipient, usable).await?
+        {
             policies.add_lent(&text, lender)?;
             policies.bytes += lender_bytes;
         }
@@ -217,11 +221,13 @@ impl IamService {
         &self,
         account: AccountId,
         recipient: &str,
+        usable: UsableShares<'_>,
     ) -> Result<Vec<SharePolicy>, Error> {
         fn owner(active: &ActiveShare) -> Option<&(String, String)> {
             active.share.owner.as_ref().filter(|_| !active.share.is_ownership())
         }
         let (mut shares, mut policies) = (self.shares_for(account, recipient).await?, Vec::new());
+        shares.retain(|active| usable.includes(&active.id, &active.share));
         shares.sort_by(|one, other| owner(one).cmp(&owner(other)));
         for of_owner in shares.chunk_by(|one, other| owner(one) == owner(other)) {
             let user = match of_owner.first().and_then(owner) {
@@ -450,8 +456,15 @@ impl IamService {
             transaction.expect_unchanged(row, Some(stored.revision));
             share.may_publish =
                 share.may_publish.or(old.may_publish.filter(|_| old.may_change == share.may_change));
-            (share.announced, share.created) = (old.announced, old.created);
-            return Ok(Some(id.clone()));
+            share.announced = old.announced;
+            if self.check_lineage(&old.lineage).await?.is_some() {
+                share.created = old.created;
+                return Ok(Some(id.clone()));
+            }
+            // The share has ended with its access key. With its id, the new one would revive the links that it has allowed.
+            transaction.delete(file_keys::share(id));
+            let place = id.rsplit_once('/').map_or("", |(place, _)| place);
+            return Ok(Some(format!("{place}/{}", id::unique("", self.entropy.as_ref()))));
         }
         if !share.is_membership() {
             self.refuse_during_restore(&share.bucket, &share.key).await?;

@@ -16,6 +16,7 @@ use super::load_caller::Lender;
 use super::name::Name;
 use super::page::Page;
 use super::page::Paging;
+use super::share_link::UsableShares;
 use crate::base::AccountId;
 use crate::base::Caller;
 use crate::base::Identity;
@@ -332,7 +333,7 @@ async fn add<E: HasPolicies>(
 
 /// Returns the policies for the shares and team folders of the entity with this unique id.
 async fn shares<E: Entity>(call: &IamContext<'_>, id: &str) -> Result<Vec<SourcePolicy>, Error> {
-    let policies = call.service.share_policies(call.account, id).await?;
+    let policies = call.service.share_policies(call.account, id, UsableShares::All).await?;
     Ok(policies
         .into_iter()
         .map(|policy| SourcePolicy {

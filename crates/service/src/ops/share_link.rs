@@ -11,8 +11,12 @@ use super::authorization::RequestedChange;
 use super::bucket::configured;
 use crate::base::Caller;
 use crate::base::Identity;
+use crate::iam::share_link;
 use crate::iam::share_link::PublishingRight;
 use crate::iam::share_link::ShareLinkInfo;
+use crate::iam::share_link::ShareLinkSettings;
+use crate::iam::share_link::UsableShares;
+use crate::policy::PrincipalPolicies;
 use crate::policy::RequestEndpoint;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
@@ -21,6 +25,7 @@ use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
 use crate::s3::operation::Operation;
 use crate::store::records::BucketFiles;
+use crate::store::records::ShareLinkUse;
 use crate::store::records::SharedAccess;
 use crate::store::sharing::is_folder;
 
@@ -28,10 +33,19 @@ use crate::store::sharing::is_folder;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LinkStanding {
     Valid,
+    /// The owner may publish the file only through other shares than those of the link, and can renew it.
+    Superseded,
     /// The owner may use the file, but not publish it.
     Suspended,
     /// The owner may not use it either. The link follows the renames of other people, so its key must stay hidden.
     OutOfReach,
+}
+
+impl LinkStanding {
+    /// Returns whether the link would work after a renewal.
+    pub const fn allows_renewal(self) -> bool {
+        matches!(self, Self::Valid | Self::Superseded)
+    }
 }
 
 impl Service {
@@ -76,7 +90,7 @@ impl Service {
         if !configured::<BucketFiles>(&row.record)?.is_some_and(|files| files.is_net_disk) {
             return Ok(LinkStanding::Valid);
         }
-        let Some((owner, permissions)) = &self.iam().user_of_link(link).await? else {
+        let Some((owner, rights)) = &self.iam().user_of_link(link, UsableShares::All).await? else {
             return Ok(LinkStanding::Valid);
         };
         let key = link.key.as_str();
@@ -85,18 +99,57 @@ impl Service {
         };
         let listing = Listing { request: context.request, prefix: key };
         let permission = RequiredPermission::new(operation.action(), Some(&bucket), object.as_ref());
-        let is_allowed = async |caller: Caller| {
+        let is_allowed = async |caller: Caller, permissions: &PrincipalPolicies| {
             let identity = &Identity::Authenticated(Arc::new(caller));
             let context = RequestContext { identity, permissions, request: &listing, ..*context };
             Authorizer { service: self, context: &context, buckets: &buckets }.is_allowed(&permission).await
         };
-        if !is_allowed(owner.clone()).await? {
+        if !is_allowed(owner.clone(), rights).await? {
             return Ok(LinkStanding::OutOfReach);
         }
-        // Policies can depend on the visitor's address, so a refusal alone proves nothing about the owner of a home or share.
-        let is_valid = is_allowed(self.iam().as_visitor(owner, id)).await?
-            || !matches!(self.iam().publishing_right(owner, link).await?, PublishingRight::Policy);
-        Ok(if is_valid { LinkStanding::Valid } else { LinkStanding::Suspended })
+        let (iam, lineage) = (self.iam(), self.iam().link_lineage(id).await?);
+        let may_publish = async |usable: UsableShares<'_>| {
+            Ok::<_, Error>(!matches!(
+                iam.publishing_right(owner, link, usable).await?,
+                PublishingRight::Policy
+            ))
+        };
+        // Policies can depend on the visitor's address, so they decide only if no home or share allows the link.
+        if may_publish(UsableShares::OfLink(&lineage)).await? {
+            return Ok(LinkStanding::Valid);
+        }
+        if let Some((_, rights)) = iam.user_of_link(link, UsableShares::OfLink(&lineage)).await?
+            && is_allowed(iam.as_visitor(owner, id), &rights).await?
+        {
+            return Ok(LinkStanding::Valid);
+        }
+        Ok(if may_publish(UsableShares::All).await? {
+            LinkStanding::Superseded
+        } else {
+            LinkStanding::Suspended
+        })
+    }
+
+    /// Changes a link of the caller, which also renews it.
+    ///
+    /// # Errors
+    /// `AccessDenied` if the link is revoked, and would not work after its renewal.
+    #[doc(hidden)]
+    pub async fn change_link(
+        &self,
+        context: &RequestContext<'_>,
+        id: &str,
+        settings: ShareLinkSettings,
+    ) -> Result<(), Error> {
+        let link = share_link::own(self.iam(), context, id).await?;
+        let info = ShareLinkInfo { id: id.to_owned(), token: None, link, used: ShareLinkUse::default() };
+        if self.iam().is_link_revoked(id).await?
+            && !self.link_standing(context, &info).await?.allows_renewal()
+        {
+            let message = "You may no longer publish this file or folder. Renew the link once it is shared with you again.";
+            return Err(Error::with(ErrorCode::AccessDenied, message));
+        }
+        share_link::change(self.iam(), context, id, settings).await
     }
 }
 

@@ -35,7 +35,7 @@ impl Server {
 
 impl<'a> Person<'a> {
     /// Returns the same home with other credentials.
-    fn used_by(&self, caller: super::sharing::Caller) -> Self {
+    pub(super) fn used_by(&self, caller: super::sharing::Caller) -> Self {
         Person { server: self.server, caller, home: self.home.clone() }
     }
 

@@ -6,7 +6,15 @@ use serde_json::json;
 use super::Server;
 use super::files::Person;
 use super::files::column;
+use super::sharing::caller;
+use super::sharing::field;
 use super::sharing::root;
+use super::sharing::visitor;
+use crate::base::Timestamp;
+use crate::store::Transaction;
+use crate::store::file_keys;
+use crate::store::identity_keys;
+use crate::store::records::FileShare;
 
 /// Returns Ada, who has two folders, and Bob. Both are in the group `staff`.
 async fn colleagues(server: &Server) -> (Person<'_>, Person<'_>) {
@@ -28,6 +36,22 @@ impl Person<'_> {
 
     async fn publish(&self, owner: &Self, key: &str) -> Value {
         self.server.share(&self.caller, json!({ "bucket": owner.home, "key": key, "access": "read" })).await
+    }
+
+    async fn renew(&self, link: &Value) -> u16 {
+        let path = format!("share-links/{}", link["id"].as_str().unwrap());
+        self.server.api(Some(&self.caller), "PUT", &path, &json!({})).await.0
+    }
+
+    /// Checks that the only link of this person gives nothing, also to an earlier visitor, until it is renewed.
+    async fn assert_needs_renewal(&self, link: &Value, earlier: &Value, (owner, key): (&Self, &str)) {
+        let earlier = self.used_by(visitor(earlier));
+        assert_eq!(self.server.visit(link).await.0, 404);
+        assert!([400, 403].contains(&earlier.s3("GET", (&owner.home, key), "").await.0));
+        assert_eq!(column(&self.own_links().await, "renewable"), [true]);
+        assert_eq!(self.renew(link).await, 200);
+        let later = self.used_by(visitor(&self.server.visit(link).await.1));
+        assert_eq!(later.s3("GET", (&owner.home, key), "").await.0, 200);
     }
 
     async fn own_links(&self) -> Value {
@@ -57,11 +81,10 @@ async fn a_revocation_ends_only_the_links_that_depend_on_the_share() {
         ada.call("DELETE", "shares", inner).await;
         assert_eq!(statuses().await, [200; 3], "{name}");
         ada.call("DELETE", "shares", outer).await;
-        let renewal = format!("share-links/{}", links[0]["id"].as_str().unwrap());
-        assert_eq!(server.api(Some(&bob.caller), "PUT", &renewal, &json!({})).await.0, 403);
+        assert_eq!(bob.renew(&links[0]).await, 403);
         ada.give("d/", name).await;
         assert_eq!(statuses().await, [404, 200, 200], "{name}");
-        assert_eq!(server.api(Some(&bob.caller), "PUT", &renewal, &json!({})).await.0, 200);
+        assert_eq!(bob.renew(&links[0]).await, 200);
         assert_eq!(statuses().await, [200; 3], "{name}");
     }
 }
@@ -143,4 +166,75 @@ async fn a_link_that_a_policy_allows_outlasts_a_membership() {
     let link = bob.publish(&team, "").await;
     team.call("DELETE", "shares", team.give("", "bob").await).await;
     assert_eq!(server.visit(&link).await.0, 200);
+
+    let membership = team.give("", "bob").await;
+    let link = bob.publish(&team, "").await;
+    team.call("DELETE", "shares", membership).await;
+    assert_eq!(
+        [server.visit(&link).await.0, bob.renew(&link).await, server.visit(&link).await.0],
+        [404, 200, 200]
+    );
+}
+
+#[actix_rt::test]
+async fn no_new_share_resumes_a_suspended_link() {
+    for cause in ["group", "key", "move"] {
+        let server = Server::new();
+        let (ada, bob) = colleagues(&server).await;
+        let key = server.call("iam", "Action=CreateAccessKey&UserName=ada").await;
+        let id = field(&key, "AccessKeyId");
+        let name = if cause == "group" { "staff" } else { "bob" };
+        ada.used_by(caller(id, field(&key, "SecretAccessKey"), None)).give("d/", name).await;
+        let link = bob.publish(&ada, "d/e/plan").await;
+        let (earlier, mut place) = (server.visit(&link).await.1, ("d/", "d/e/plan"));
+        match cause {
+            "group" => {
+                drop(server.call("iam", "Action=RemoveUserFromGroup&GroupName=staff&UserName=bob").await)
+            }
+            "key" => drop(
+                server.call("iam", &format!("Action=DeleteAccessKey&UserName=ada&AccessKeyId={id}")).await,
+            ),
+            _ => {
+                place = ("other/", "other/plan");
+                ada.rename_over("d/e/plan", place.1).await;
+            }
+        }
+        assert_eq!(column(&bob.own_links().await, "renewable"), [false], "{cause}");
+        ada.give(place.0, "bob").await;
+        bob.assert_needs_renewal(&link, &earlier, (&ada, place.1)).await;
+    }
+}
+
+#[actix_rt::test]
+async fn a_link_from_an_earlier_release_keeps_the_shares_of_that_time_and_gets_no_new_one() {
+    let server = Server::new();
+    let (ada, bob) = colleagues(&server).await;
+    let share = ada.give("d/", "bob").await;
+    let link = bob.publish(&ada, "d/e/plan").await;
+    let (identities, row) =
+        (server.fixture.store.identities(), file_keys::share(share["id"].as_str().unwrap()));
+    let (stored, mut old) = (identities.get::<FileShare>(&row).await.unwrap().unwrap(), Transaction::new());
+    old.put(row, &FileShare { created: Timestamp::default(), ..stored.record });
+    old.delete(identity_keys::share_link_state(link["id"].as_str().unwrap()));
+    assert!(identities.commit(old).await.unwrap());
+    ada.give("d/", "bob").await;
+    let (status, earlier) = server.visit(&link).await;
+    assert_eq!(status, 200);
+    ada.call("DELETE", "shares", share).await;
+    ada.give("d/", "bob").await;
+    bob.assert_needs_renewal(&link, &earlier, (&ada, "d/e/plan")).await;
+}
+
+#[actix_rt::test]
+async fn a_link_is_not_offered_for_renewal_while_its_owner_may_only_read() {
+    let server = Server::new();
+    let (ada, bob) = colleagues(&server).await;
+    let share = ada.give("d/", "bob").await;
+    let link = bob.publish(&ada, "d/e/plan").await;
+    ada.call("DELETE", "shares", share).await;
+    ada.call("PUT", "shares", json!({ "key": "d/", "name": "bob", "access": "read" })).await;
+    assert_eq!(
+        (column(&bob.own_links().await, "renewable"), bob.renew(&link).await),
+        (vec![false.into()], 403)
+    );
 }

@@ -49,6 +49,7 @@ use crate::store::records::User;
 pub(super) use uploads::DeletedLinks;
 
 pub(crate) use origin::PublishingRight;
+pub(crate) use origin::UsableShares;
 pub(super) use password::PasswordChecks;
 pub(super) use policy::literal;
 pub(super) use policy::visitor_policy;
@@ -193,7 +194,7 @@ pub async fn create(
         downloads_max: settings.downloads_max,
     };
     let state = CredentialState {
-        lineage: lineage(service, context, &link, &Lineage::default()).await?,
+        lineage: lineage(service, context, &link, None).await?,
         ..CredentialState::default()
     };
     // The file and its other links can change at the same moment.
@@ -233,19 +234,18 @@ async fn make_room(service: &IamService, owner: &Owner) -> Result<(), Error> {
     Ok(service.store.identities().commit(transaction).await.map(drop)?)
 }
 
-/// Returns the lineage of a link that the caller creates, or renews after it has ended with its `former` lineage.
+/// Returns the lineage of a link that the caller creates or changes. It keeps the credentials of a `former` lineage.
 async fn lineage(
     service: &IamService,
     context: &RequestContext<'_>,
     link: &ShareLink,
-    former: &Lineage,
+    former: Option<Lineage>,
 ) -> Result<Lineage, Error> {
     let bucket = service.bucket_source(&link.bucket).await?;
-    let right = Box::pin(service.publishing_right(context.require_caller()?, link)).await?;
-    Ok(bucket
-        .into_iter()
-        .chain(right.into_source(&former.sources))
-        .fold(service.lineage_of(context).lasting(), Lineage::with))
+    let new = || bucket.into_iter().fold(service.lineage_of(context).lasting(), Lineage::with);
+    let right =
+        Box::pin(service.publishing_right(context.require_caller()?, link, UsableShares::All)).await?;
+    Ok(right.record_in(former.unwrap_or_else(new)))
 }
 
 /// Returns a link of the caller.
@@ -294,7 +294,8 @@ pub async fn list_all(call: &IamContext<'_>, after: Option<&str>) -> Result<Shar
     Ok(ShareLinkPage { links, next: last.filter(|_| rows.len() == PAGE) })
 }
 
-/// Changes a link of the caller. A link that has ended with one of its sources derives from the caller afterwards.
+/// Changes a link of the caller, and ties it to the shares that allow it now. A link that has ended with one of its sources derives
+/// from the caller afterwards.
 pub async fn change(
     service: &IamService,
     context: &RequestContext<'_>,
@@ -308,13 +309,8 @@ pub async fn change(
     let mut link = row.record;
     (link.expires, link.downloads_max) = (settings.expires, settings.downloads_max);
     let mut state = service.credential_state(&identity_keys::share_link_state(id)).await?;
-    if service.check_lineage(&state.lineage).await?.is_none() {
-        state.lineage = lineage(service, context, &link, &state.lineage).await?;
-        if service.check_lineage(&state.lineage).await?.is_none() {
-            let message = "The share that allowed this link was revoked. Renew the link once the file is shared with you again, or create a new one.";
-            return Err(Error::with(ErrorCode::AccessDenied, message));
-        }
-    }
+    let former = service.check_lineage(&state.lineage).await?.map(|_| state.lineage);
+    state.lineage = lineage(service, context, &link, former).await?;
     if let Some(password) = settings.password {
         state.changed = password.as_ref().map(|_| service.clock.now()).or(state.changed);
         link.password = password;
@@ -409,6 +405,11 @@ impl IamService {
         let link = self.record::<ShareLink>(&identity_keys::share_link(id)).await?;
         Ok(link.is_some_and(|link| is_suspended(&link.key))
             || self.has_ended(&identity_keys::share_link_state(id)).await?)
+    }
+
+    /// Returns the lineage of a link.
+    pub(crate) async fn link_lineage(&self, id: &str) -> Result<Lineage, Error> {
+        Ok(self.credential_state(&identity_keys::share_link_state(id)).await?.lineage)
     }
 
     fn open_token(&self, info: &ShareLinkInfo) -> Result<String, Error> {

@@ -1,14 +1,41 @@
-//! Ties the link of a recipient or member to the shares that have allowed it, so that no later share revives it.
+//! Ties the link of a recipient or member to the shares that have allowed it. Its visitors get no other share of its owner, so no
+//! later share revives it, however the first one has ended.
 
 use crate::base::Caller;
 use crate::base::CredentialSource;
+use crate::base::Lineage;
+use crate::base::Timestamp;
 use crate::iam::Error;
 use crate::iam::IamService;
 use crate::iam::home;
 use crate::store::file_keys;
 use crate::store::records::Empty;
+use crate::store::records::FileShare;
 use crate::store::records::ShareLink;
 use crate::store::records::SharedAccess;
+
+/// A selection from the shares that a user has received.
+#[derive(Clone, Copy)]
+pub(crate) enum UsableShares<'a> {
+    All,
+    /// Those that the visitors of a link with this lineage get.
+    OfLink(&'a Lineage),
+}
+
+impl UsableShares<'_> {
+    pub(in crate::iam) fn includes(self, id: &str, share: &FileShare) -> bool {
+        let Self::OfLink(lineage) = self else { return true };
+        let recorded = lineage.sources.iter().find_map(|source| match source {
+            CredentialSource::Shares { ids } => Some(ids),
+            _ => None,
+        });
+        match recorded {
+            Some(ids) => share.is_ownership() || ids.iter().any(|known| known == id),
+            // Links from before format 14 name no shares, and the shares of that time have no date.
+            None => share.created == Timestamp::default(),
+        }
+    }
+}
 
 /// The right by which a user may publish a file or folder.
 pub(crate) enum PublishingRight {
@@ -21,12 +48,14 @@ pub(crate) enum PublishingRight {
 }
 
 impl PublishingRight {
-    /// Returns the source that a link gets from this right. A renewed link keeps its `former` one unless another right replaces it.
-    pub(super) fn into_source(self, former: &[CredentialSource]) -> Option<CredentialSource> {
+    /// Records this right in the lineage of a link. A policy replaces no shares, because they may allow the link again.
+    pub(super) fn record_in(self, mut lineage: Lineage) -> Lineage {
+        if !matches!(self, Self::Policy) {
+            lineage.sources.retain(|source| !matches!(source, CredentialSource::Shares { .. }));
+        }
         match self {
-            Self::Home => None,
-            Self::Shares(ids) => Some(CredentialSource::Shares { ids }),
-            Self::Policy => former.iter().find(|it| matches!(it, CredentialSource::Shares { .. })).cloned(),
+            Self::Shares(ids) => lineage.with(CredentialSource::Shares { ids }),
+            Self::Home | Self::Policy => lineage,
         }
     }
 }
@@ -37,13 +66,15 @@ impl IamService {
         &self,
         user: &Caller,
         link: &ShareLink,
+        usable: UsableShares<'_>,
     ) -> Result<PublishingRight, Error> {
         if home::owned(self, user).await?.contains(&link.bucket) {
             return Ok(PublishingRight::Home);
         }
         let mut shares = self.received_shares(user).await?;
-        shares.retain(|(_, share)| {
-            share.covers(&link.bucket, &link.key)
+        shares.retain(|(id, share)| {
+            usable.includes(id, share)
+                && share.covers(&link.bucket, &link.key)
                 && share.allows_links()
                 && (share.may_change || link.access == SharedAccess::Read)
         });

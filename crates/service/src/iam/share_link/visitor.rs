@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::ShareLinkInfo;
+use super::UsableShares;
 use crate::auth::SessionSource;
 use crate::base::Caller;
 use crate::base::CredentialSource;
@@ -73,14 +74,15 @@ impl IamService {
         }
     }
 
-    /// Returns the user who owns a link, with the user's own policies. `None` for other owners.
+    /// Returns the user who owns a link, with the user's own policies and some shares. `None` for other owners.
     pub(crate) async fn user_of_link(
         &self,
         link: &ShareLink,
+        usable: UsableShares<'_>,
     ) -> Result<Option<(Caller, PrincipalPolicies)>, Error> {
         let ShareLinkOwner::User { name, .. } = &link.owner else { return Ok(None) };
         let Some(canonical_id) = self.canonical_id(link.account).await? else { return Ok(None) };
-        let user = self.load_user(link.account, canonical_id, name).await?;
+        let user = self.load_user_with((link.account, canonical_id), name, usable).await?;
         Ok(user.map(|user| (user.caller, user.policies)))
     }
 

@@ -243,7 +243,7 @@ export default {
     renew: 'Renew',
     renewText: 'These links will work again at their old addresses. Clear the box of any link that you did not make yourself.',
     suspended: 'Suspended',
-    whySuspended: 'It can work again if its owner regains the right to share the file. Revoke it to end it for good.',
+    whySuspended: 'It can work again if its owner regains the same right to share the file. Revoke it to end it for good.',
     whyRevoked: 'A password, key or permission has changed. To use it again, choose “Change” and save.',
   },
   places: {
