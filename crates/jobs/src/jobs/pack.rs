@@ -170,7 +170,7 @@ impl PackJob {
         }
         self.postponed.0.extend(report.unreadable);
         // Work that is left is tried again even if nothing else changes.
-        self.last = last.filter(|_| report.error.is_none() && !report.has_uncounted);
+        self.last = last.filter(|_| report.error.is_none() && !report.has_uncounted && !report.has_skipped);
         self.is_begun = false;
         report.error.map_or(Ok(Step::Idle), Err)
     }

@@ -92,3 +92,13 @@ async fn deleted_content_leaves_the_quarantine() {
     store.pack_all().await;
     assert_eq!(quarantined(), 0);
 }
+
+#[tokio::test]
+async fn a_request_outlasts_a_pass_that_has_met_locked_members() {
+    let store = PackedStore::filled().await;
+    store.delete(3..4).await;
+    let (pack, mut job) = (store.fixture.part_files()[0].1.blob, PackJob::new(store.store()));
+    let _locks = store.fixture.lock_members(pack).await;
+    start(&mut job).await;
+    assert!(store.has_content_of(3) && job.request.is_some());
+}

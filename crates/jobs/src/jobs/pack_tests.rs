@@ -342,6 +342,22 @@ async fn damage_beyond_the_parity_costs_only_the_members_in_those_blocks() {
 }
 
 #[tokio::test]
+async fn intact_members_leave_a_lost_pack_as_soon_as_another_job_unlocks_them() {
+    let store = PackedStore::filled().await;
+    let (files, mut job) = (store.fixture.part_files(), PackJob::new(store.store()));
+    [0, 4, 5].iter().for_each(|index| flip(&files[*index].2, 7));
+    let lost = store.unreadable(0..COUNT).await[0];
+    store.repair().await;
+    let locks = store.fixture.lock_members(files[0].1.blob).await;
+    until_idle(&mut job).await;
+    drop(locks);
+    store.delete(lost..lost + 1).await;
+    until_idle(&mut job).await;
+    store.fixture.reclaim_all().await;
+    assert_eq!((store.blobs().len(), store.fixture.repairs().len()), (1, 0));
+}
+
+#[tokio::test]
 async fn the_members_on_the_remaining_volumes_outlast_the_loss_of_three() {
     let store = PackedStore::filled().await;
     let files = store.fixture.part_files();

@@ -35,7 +35,7 @@ pub struct PackReport {
     pub has_waiting: bool,
     /// `true` if deleted members are not counted yet.
     pub has_uncounted: bool,
-    /// `true` if garbage from before the pass was not counted, because its pack was locked or has changed.
+    /// `true` if garbage was not counted or content was not moved, because it was locked or has changed.
     pub has_skipped: bool,
     /// Sources with content that could not be read.
     pub unreadable: Vec<BlobId>,
@@ -111,10 +111,10 @@ impl PackPass {
     ) -> Result<bool, Error> {
         if let Some(plan) = self.ready.pop_front() {
             let unreadable = self.report.unreadable.len();
-            match blobs.rewrite_into_pack(&plan, &mut self.report.unreadable, throttle).await {
+            match blobs.rewrite_into_pack(&plan, &mut self.report, throttle).await {
                 Ok(is_written) => {
                     self.report.written += u64::from(is_written);
-                    if is_written && self.report.unreadable.len() == unreadable {
+                    if is_written && self.report.unreadable.len() == unreadable && !self.report.has_skipped {
                         self.backlog.subtract(plan.backlog);
                     }
                 }

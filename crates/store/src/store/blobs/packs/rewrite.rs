@@ -12,6 +12,7 @@ use futures_util::stream;
 
 use super::members::MemberMove;
 use super::members::WrittenPack;
+use super::pass::PackReport;
 use super::plan::PackPlan;
 use super::plan::PackSource;
 use crate::base::BlobId;
@@ -37,16 +38,17 @@ type SourceContent = (Vec<Extracted>, Option<Error>);
 
 impl BlobMaintenance<'_> {
     /// Carries out a plan. Returns whether it has written a pack. Sources with unreadable content keep it, and are added to
-    /// `unreadable`.
+    /// the report, unless readable content had to stay too: the next pass must move that.
     pub(super) async fn rewrite_into_pack<P: Throttle>(
         self,
         plan: &PackPlan,
-        unreadable: &mut Vec<BlobId>,
+        report: &mut PackReport,
         throttle: &P,
     ) -> Result<bool, Error> {
         let mut guard = self.store.blobs().register(self.store.new_blob_id());
         let (volumes, pack) = (&self.store.local_volumes, guard.id());
         let (mut content, mut moves, mut begun) = (PackContent::default(), Vec::new(), timer::now());
+        let known_unreadable = report.unreadable.len();
         let read = async |source: &PackSource| (*source, self.read_source(*source).await);
         let mut sources = stream::iter(&plan.sources).map(read).buffered(PARALLEL);
         while let Some((source, read)) = sources.next().await {
@@ -61,7 +63,7 @@ impl BlobMaintenance<'_> {
                 ));
             }
             if let Some(error) = error {
-                unreadable.extend(self.report_unreadable(source.id(), &error).await?);
+                report.unreadable.extend(self.report_unreadable(source.id(), &error).await?);
             }
             throttle.spent(content.member_bytes() - before, timer::since(begun)).await;
             begun = timer::now();
@@ -79,9 +81,14 @@ impl BlobMaintenance<'_> {
             let try_lock = |it: MemberMove| Some((self.store.guards.blob_locks.try_lock(it.blob)?, it));
             let blobs = Vec::from_iter(moves.iter().map(|it| it.blob));
             let (_locks, moves): (Vec<_>, Vec<_>) = moves.into_iter().filter_map(try_lock).unzip();
+            let has_locked = moves.len() < blobs.len();
             let has_erased = self.store.trash().has_erased(blobs).await?;
             let written = WrittenPack { id: pack, bytes: content.member_bytes(), has_erased };
             is_written = self.commit_members(&written, Some(guard), &moves).await?;
+            if has_locked || !is_written {
+                report.unreadable.truncate(known_unreadable);
+                report.has_skipped = true;
+            }
         }
         let old = plan.sources.iter().filter(|source| matches!(source, PackSource::Pack(_)));
         self.recount_packs(&old.map(|source| source.id()).collect::<Vec<_>>()).await?;
