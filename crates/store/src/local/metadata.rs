@@ -177,9 +177,9 @@ impl LocalMetadata {
         let _ = timeout(TIMEOUT, opening).await;
     }
 
-    /// Returns whether a replica is being copied from another one.
-    pub(crate) fn is_being_built(&self, name: &str) -> bool {
-        self.meta.replicas().iter().any(|it| it.name == name && matches!(it.role, Role::Rebuilding { .. }))
+    /// Returns whether a replica has data to verify: it has not been removed, and is not being copied from another one.
+    pub(crate) fn needs_verification(&self, name: &str) -> bool {
+        self.meta.replicas().iter().any(|it| it.name == name && !matches!(it.role, Role::Rebuilding { .. }))
     }
 
     /// Starts to read and verify all data of a replica. This uses a separate thread, so that no request waits

@@ -73,7 +73,7 @@ impl<'a> BlobMaintenance<'a> {
             let metadata = self.store.metadata.local()?;
             metadata.await_opening(&name).await;
             // A new copy is verified before it is opened.
-            if metadata.is_being_built(&name) {
+            if !metadata.needs_verification(&name) {
                 return Some((0, 0));
             }
             if let Some(verified) = self.read_replica(name.clone(), throttle).await {

@@ -19,3 +19,10 @@ async fn a_replica_that_is_still_opening_does_not_count_as_unread() {
         meta.detach(&place.name).unwrap();
     }
 }
+
+#[tokio::test]
+async fn a_replica_that_was_removed_since_the_listing_does_not_count_as_unread() {
+    let fixture = Fixture::new(1, 1);
+    let verified = fixture.store.maintenance().verify_replica("removed".to_owned(), &Unthrottled).await;
+    assert_eq!(verified, Some((0, 0)));
+}
