@@ -123,7 +123,7 @@ export default {
     keepBothHint: '“Keep both” adds a number to the new name.',
     linksStay: 'People with a link to a replaced file, or a share of it, get the new one.',
     foldersStay: 'Folders are never replaced or merged.',
-    versionsIncomplete: 'The versions from before this file was moved here are unavailable at the moment. Try again later.',
+    versionsIncomplete: 'The versions from before this file was moved here cannot be read. If that lasts, tell your administrator.',
     noVersions: 'There are none. When this file is replaced, the old one appears here.',
     versionsHint: 'If you restore one, the current file becomes an older version.',
     replacedAt: 'replaced',

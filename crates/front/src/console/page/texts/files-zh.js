@@ -120,7 +120,7 @@ export default {
     keepBothHint: '“保留两者”会在新名称后加上序号。',
     linksStay: '被替换文件的链接和共享将指向新文件。',
     foldersStay: '文件夹不会被替换或合并。',
-    versionsIncomplete: '暂时无法读取此文件移动到这里之前的版本，请稍后重试。',
+    versionsIncomplete: '无法读取此文件移动到这里之前的版本。如果问题持续存在，请联系管理员。',
     noVersions: '暂无历史版本。此文件被替换后，旧文件会出现在这里。',
     versionsHint: '恢复某个版本后，当前文件会成为历史版本。',
     replacedAt: '替换于',
