@@ -72,6 +72,7 @@ pub mod role;
 pub mod session;
 pub(crate) mod setup_key;
 mod share;
+mod share_change;
 pub mod share_link;
 pub mod share_offer;
 pub mod sign_in;
