@@ -35,8 +35,9 @@ pub enum CredentialSource {
     LinkPassword { link: String, fingerprint: u64 },
     /// The bucket of a share link.
     Bucket { name: String, id: BucketId },
-    /// The shares that allowed a recipient or member to create a link. One of them must still exist.
-    Shares { ids: Vec<String> },
+    /// The shares that allowed a recipient or member to create a link. One of `ids` must still exist. `others` would have allowed
+    /// it elsewhere in the bucket, and do so if its file moves there.
+    Shares { ids: Vec<String>, others: Vec<String> },
 }
 
 /// Kind of an entity in a [`CredentialSource`].

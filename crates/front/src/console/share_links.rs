@@ -172,12 +172,12 @@ async fn describe_all(call: &Call<'_>, links: &[ShareLinkInfo]) -> Result<Vec<Va
     for info in links {
         let mut link = describe(info);
         let standing = Box::pin(call.service.link_standing(&call.context, info)).await?;
-        let is_revoked =
-            standing == LinkStanding::Superseded || call.service.iam().is_link_revoked(&info.id).await?;
-        link["revoked"] = is_revoked.into();
-        link["renewable"] = (is_revoked && standing.allows_renewal()).into();
-        if !standing.allows_renewal() {
-            (link["revoked"], link["suspended"]) = (true.into(), (!is_revoked).into());
+        let is_revoked = call.service.iam().is_link_revoked(&info.id).await?;
+        let has_ended = is_revoked || standing != LinkStanding::Valid;
+        link["revoked"] = has_ended.into();
+        link["renewable"] = (has_ended && standing.allows_renewal() && info.token.is_some()).into();
+        if standing != LinkStanding::Valid {
+            link["suspended"] = (!is_revoked).into();
         }
         if standing == LinkStanding::OutOfReach {
             (link["out_of_reach"], link["token"]) = (true.into(), Value::Null);

@@ -165,7 +165,7 @@ impl IamService {
                 })
             }
             CredentialSource::Bucket { name, .. } => self.bucket_source(name).await?.as_ref() == Some(source),
-            CredentialSource::Shares { ids } => self.has_any_share(ids).await?,
+            CredentialSource::Shares { ids, .. } => self.has_any_share(ids).await?,
         })
     }
 

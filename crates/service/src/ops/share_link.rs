@@ -143,13 +143,12 @@ impl Service {
     ) -> Result<(), Error> {
         let link = share_link::own(self.iam(), context, id).await?;
         let info = ShareLinkInfo { id: id.to_owned(), token: None, link, used: ShareLinkUse::default() };
-        if self.iam().is_link_revoked(id).await?
-            && !self.link_standing(context, &info).await?.allows_renewal()
-        {
+        let standing = self.link_standing(context, &info).await?;
+        if !standing.allows_renewal() && self.iam().is_link_revoked(id).await? {
             let message = "You may no longer publish this file or folder. Renew the link once it is shared with you again.";
             return Err(Error::with(ErrorCode::AccessDenied, message));
         }
-        share_link::change(self.iam(), context, id, settings).await
+        share_link::update(self.iam(), context, id, settings, standing == LinkStanding::Superseded).await
     }
 }
 

@@ -164,7 +164,9 @@ async fn a_link_that_a_policy_allows_outlasts_a_membership() {
         json!({ "Effect": "Allow", "Action": "s3:*", "Resource": format!("arn:aws:s3:::{}*", team.home) });
     server.add_statement(("User", "bob"), "team", all).await;
     let link = bob.publish(&team, "").await;
-    team.call("DELETE", "shares", team.give("", "bob").await).await;
+    let membership = team.give("", "bob").await;
+    assert_eq!(bob.renew(&link).await, 200);
+    team.call("DELETE", "shares", membership).await;
     assert_eq!(server.visit(&link).await.0, 200);
 
     let membership = team.give("", "bob").await;
@@ -184,7 +186,7 @@ async fn no_new_share_resumes_a_suspended_link() {
         let key = server.call("iam", "Action=CreateAccessKey&UserName=ada").await;
         let id = field(&key, "AccessKeyId");
         let name = if cause == "group" { "staff" } else { "bob" };
-        ada.used_by(caller(id, field(&key, "SecretAccessKey"), None)).give("d/", name).await;
+        let share = ada.used_by(caller(id, field(&key, "SecretAccessKey"), None)).give("d/", name).await;
         let link = bob.publish(&ada, "d/e/plan").await;
         let (earlier, mut place) = (server.visit(&link).await.1, ("d/", "d/e/plan"));
         match cause {
@@ -202,6 +204,8 @@ async fn no_new_share_resumes_a_suspended_link() {
         assert_eq!(column(&bob.own_links().await, "renewable"), [false], "{cause}");
         ada.give(place.0, "bob").await;
         bob.assert_needs_renewal(&link, &earlier, (&ada, place.1)).await;
+        // The new share has replaced the one whose key was deleted.
+        assert_eq!(ada.try_call("DELETE", "shares", share).await.0, if cause == "key" { 404 } else { 200 });
     }
 }
 
@@ -237,4 +241,31 @@ async fn a_link_is_not_offered_for_renewal_while_its_owner_may_only_read() {
         (column(&bob.own_links().await, "renewable"), bob.renew(&link).await),
         (vec![false.into()], 403)
     );
+}
+
+#[actix_rt::test]
+async fn a_link_follows_its_file_into_another_share_of_that_time() {
+    let server = Server::new();
+    let (ada, bob) = colleagues(&server).await;
+    ada.give("d/", "bob").await;
+    let other = ada.give("other/", "staff").await;
+    let link = bob.publish(&ada, "d/e/plan").await;
+    ada.rename_over("d/e/plan", "other/plan").await;
+    let visitor = bob.used_by(visitor(&server.visit(&link).await.1));
+    assert_eq!(visitor.s3("GET", (&ada.home, "other/plan"), "").await.0, 200);
+    ada.call("DELETE", "shares", other).await;
+    ada.give("other/", "staff").await;
+    assert_eq!(server.visit(&link).await.0, 404);
+}
+
+#[actix_rt::test]
+async fn lowering_a_share_also_lowers_the_one_that_a_rename_has_brought() {
+    let server = Server::new();
+    let (ada, bob) = colleagues(&server).await;
+    ada.give("d/e/plan", "bob").await;
+    ada.give("other/memo", "bob").await;
+    ada.rename_over("other/memo", "d/e/plan").await;
+    ada.call("PUT", "shares", json!({ "key": "d/e/plan", "name": "bob", "access": "read" })).await;
+    let status = async |method| bob.s3(method, (&ada.home, "d/e/plan"), "").await.0;
+    assert_eq!((status("GET").await, status("PUT").await), (200, 403));
 }

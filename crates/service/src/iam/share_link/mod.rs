@@ -234,7 +234,7 @@ async fn make_room(service: &IamService, owner: &Owner) -> Result<(), Error> {
     Ok(service.store.identities().commit(transaction).await.map(drop)?)
 }
 
-/// Returns the lineage of a link that the caller creates or changes. It keeps the credentials of a `former` lineage.
+/// Returns the lineage of a link that the caller creates or renews. It keeps the credentials of a `former` lineage.
 async fn lineage(
     service: &IamService,
     context: &RequestContext<'_>,
@@ -294,13 +294,23 @@ pub async fn list_all(call: &IamContext<'_>, after: Option<&str>) -> Result<Shar
     Ok(ShareLinkPage { links, next: last.filter(|_| rows.len() == PAGE) })
 }
 
-/// Changes a link of the caller, and ties it to the shares that allow it now. A link that has ended with one of its sources derives
-/// from the caller afterwards.
+/// Changes a link of the caller. A link that has ended with one of its sources derives from the caller afterwards.
 pub async fn change(
     service: &IamService,
     context: &RequestContext<'_>,
     id: &str,
     settings: ShareLinkSettings,
+) -> Result<(), Error> {
+    update(service, context, id, settings, false).await
+}
+
+/// The same. If `is_superseded`, the link is also tied to the shares that allow it now.
+pub(crate) async fn update(
+    service: &IamService,
+    context: &RequestContext<'_>,
+    id: &str,
+    settings: ShareLinkSettings,
+    is_superseded: bool,
 ) -> Result<(), Error> {
     let owner = Owner::new(context)?;
     let key = identity_keys::share_link(id);
@@ -309,8 +319,10 @@ pub async fn change(
     let mut link = row.record;
     (link.expires, link.downloads_max) = (settings.expires, settings.downloads_max);
     let mut state = service.credential_state(&identity_keys::share_link_state(id)).await?;
-    let former = service.check_lineage(&state.lineage).await?.map(|_| state.lineage);
-    state.lineage = lineage(service, context, &link, former).await?;
+    let former = service.check_lineage(&state.lineage).await?.map(|_| state.lineage.clone());
+    if former.is_none() || is_superseded {
+        state.lineage = lineage(service, context, &link, former).await?;
+    }
     if let Some(password) = settings.password {
         state.changed = password.as_ref().map(|_| service.clock.now()).or(state.changed);
         link.password = password;

@@ -13,6 +13,10 @@ use crate::store::records::Empty;
 use crate::store::records::FileShare;
 use crate::store::records::ShareLink;
 use crate::store::records::SharedAccess;
+use crate::store::sharing::is_folder;
+
+/// Number of shares into which the file of a link can move without a renewal. Each link has their ids.
+const OTHERS_MAX: usize = 50;
 
 /// A selection from the shares that a user has received.
 #[derive(Clone, Copy)]
@@ -26,11 +30,11 @@ impl UsableShares<'_> {
     pub(in crate::iam) fn includes(self, id: &str, share: &FileShare) -> bool {
         let Self::OfLink(lineage) = self else { return true };
         let recorded = lineage.sources.iter().find_map(|source| match source {
-            CredentialSource::Shares { ids } => Some(ids),
+            CredentialSource::Shares { ids, others } => Some(ids.iter().chain(others)),
             _ => None,
         });
         match recorded {
-            Some(ids) => share.is_ownership() || ids.iter().any(|known| known == id),
+            Some(mut ids) => share.is_ownership() || ids.any(|known| known == id),
             // Links from before format 14 name no shares, and the shares of that time have no date.
             None => share.created == Timestamp::default(),
         }
@@ -41,8 +45,8 @@ impl UsableShares<'_> {
 pub(crate) enum PublishingRight {
     /// The user owns the home.
     Home,
-    /// The ids of the shares that allow the link.
-    Shares(Vec<String>),
+    /// A [`CredentialSource::Shares`].
+    Shares(CredentialSource),
     /// Only a policy can allow it.
     Policy,
 }
@@ -54,7 +58,7 @@ impl PublishingRight {
             lineage.sources.retain(|source| !matches!(source, CredentialSource::Shares { .. }));
         }
         match self {
-            Self::Shares(ids) => lineage.with(CredentialSource::Shares { ids }),
+            Self::Shares(source) => lineage.with(source),
             Self::Home | Self::Policy => lineage,
         }
     }
@@ -74,13 +78,19 @@ impl IamService {
         let mut shares = self.received_shares(user).await?;
         shares.retain(|(id, share)| {
             usable.includes(id, share)
-                && share.covers(&link.bucket, &link.key)
+                && share.bucket == link.bucket
                 && share.allows_links()
                 && (share.may_change || link.access == SharedAccess::Read)
         });
-        Ok(match shares.is_empty() {
+        let covering = shares.extract_if(.., |(_, share)| share.covers(&link.bucket, &link.key));
+        let ids = Vec::from_iter(covering.map(|(id, _)| id));
+        let others = shares.into_iter().filter(|(_, share)| is_folder(&share.key)).take(OTHERS_MAX);
+        Ok(match ids.is_empty() {
             true => PublishingRight::Policy,
-            false => PublishingRight::Shares(shares.into_iter().map(|(id, _)| id).collect()),
+            false => PublishingRight::Shares(CredentialSource::Shares {
+                ids,
+                others: others.map(|(id, _)| id).collect(),
+            }),
         })
     }
 

@@ -43,7 +43,7 @@ const folderAddress = ({ bucket, key }) => `#/files/${[bucket, ...key.slice(0, k
 function endOf(link) {
   if (!hasEnded(link)) return link.expires ? html`<${Time} date=${link.expires} />` : t('sharing.never');
   if (link.suspended && !hasEnded({ ...link, revoked: false })) return html`<span class="badge">${t('sharing.suspended')}</span><br /><small>${t('sharing.whySuspended')}</small>`;
-  return html`<span class="badge">${t('sharing.ended')}</span>${link.renewable && link.token && html`<br /><small>${t('sharing.whyRevoked')}</small>`}`;
+  return html`<span class="badge">${t('sharing.ended')}</span>${link.renewable && html`<br /><small>${t('sharing.whyRevoked')}</small>`}`;
 }
 
 /** Somebody else may have made links with the old password, so the person sees each one. @param {{ links: ShareLink[], close: () => void }} properties */
@@ -63,7 +63,7 @@ export default function Shares() {
   const [showsAll, setShowsAll] = useState(false);
   const { data, error, isLoading, reload } = useLoad(showsAll ? listAll : listOwn, [showsAll]);
   const links = data?.toSorted((a, b) => (a.created < b.created ? 1 : -1)) ?? [];
-  const renewable = links.filter(link => link.renewable && link.token && !hasEnded({ ...link, revoked: false }));
+  const renewable = links.filter(link => link.renewable && !hasEnded({ ...link, revoked: false }));
   const renew = () => openDialog(close => html`<${Renewal} links=${renewable} close=${close} />`).then(reload);
   const columns = [
     {

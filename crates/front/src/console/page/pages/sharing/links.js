@@ -20,7 +20,7 @@ import { nameOf as nameOfKey } from '../files/listing.js';
  * @property {number} [downloads_max]
  * @property {number} uses
  * @property {boolean} [revoked] the link has ended with the password or key that created it, or with its bucket
- * @property {boolean} [renewable] it is revoked, and would work after a renewal
+ * @property {boolean} [renewable] it is the caller's, and would work again after a renewal
  * @property {boolean} [out_of_reach] its owner may no longer use the file, and gets no key
  * @property {boolean} [suspended] its owner may not publish the file; it works again if that changes
  * @property {string} [last_use]
