@@ -149,6 +149,8 @@ def rescue(shared: bool) -> None:
 check("lost parts come back from a backup and from the standby")(lambda _: rescue(False))
 check("lost parts come back in shared mode")(lambda _: rescue(True))
 check("one failed read brings back all that three of six disks have lost")(lambda _: print(lost_disks.rescue_all("a backup", 200, 120)))
+check("the rescue continues soon after a short outage of the backup target")(
+    lambda _: print(lost_disks.rescue_all("a backup", 20, 120, lost_disks.lose_files_during_outage)))
 check("a standby brings back all that was in the deleted directories of three of six disks, without a read")(
     lambda _: print(lost_disks.rescue_all("a standby", 200, 120, lost_disks.lose_directories)))
 

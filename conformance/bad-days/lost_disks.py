@@ -28,6 +28,16 @@ def lose_files(place: Place) -> None:
         place.client().request("GET", "/photos/large/0")
 
 
+def lose_files_during_outage(place: Place) -> None:
+    """The same while the backup target is unreachable. It returns once the job `rescue` has reported that."""
+    target = pathlib.Path(place.variables["BACKUP"])
+    absent = target.rename(target.with_name("unmounted"))
+    lose_files(place)
+    until("the error of the rescue", lambda: any(job["last_error"] for job in place.json("holdall job list")["jobs"]
+                                                 if job["name"] == "rescue"))
+    absent.rename(target)
+
+
 def lose_directories(place: Place) -> None:
     """Empties `blobs/` on three disks of a server that no client uses."""
     for number, directory in enumerate([directory for volume in place.volumes[:3] for directory in volume.glob("blobs/*")]):

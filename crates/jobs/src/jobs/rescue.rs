@@ -16,6 +16,7 @@ use crate::meta::RowKey;
 use crate::recovery::rescue::RescueSources;
 use crate::store::Error;
 use crate::store::Store;
+use crate::sys::backoff::Backoff;
 use crate::sys::timer;
 
 /// Rows of the queue in one step. Each step opens the backup targets again.
@@ -26,6 +27,9 @@ const PAUSE: Duration = Duration::from_secs(3);
 
 /// Time after which the sources are asked again for blobs that they did not supply.
 const RETRY_INTERVAL: Duration = Duration::from_secs(300);
+
+/// The same times after errors, because a source is often unreachable only for a moment.
+const AFTER_ERRORS: Backoff = Backoff::new(Duration::from_secs(10), RETRY_INTERVAL);
 
 /// Maximum number of such blobs in memory, about 8 MiB. Further ones are tried in every pass.
 const POSTPONED_MAX: usize = 200_000;
@@ -40,8 +44,10 @@ pub struct RescueJob {
     /// `true` if that pass has met a blob that stays lost.
     has_lost: bool,
     postponed: BTreeSet<BlobId>,
-    postponed_since: Instant,
-    /// The last error since then. It is the error of the job as long as blobs are lost.
+    /// Time of the next attempt for those blobs, from the end of the pass that has postponed the first.
+    retry_at: Option<Instant>,
+    backoff: Backoff,
+    /// The last error since their last attempt. It is the error of the job as long as blobs are lost.
     error: Option<String>,
 }
 
@@ -53,16 +59,17 @@ impl RescueJob {
             steps: 1,
             has_lost: false,
             postponed: BTreeSet::new(),
-            postponed_since: timer::now(),
+            retry_at: None,
+            backoff: AFTER_ERRORS,
             error: None,
         }
     }
 
     async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
-        if control.take_request()
-            || self.after.is_none() && timer::since(self.postponed_since) > RETRY_INTERVAL
-        {
+        if control.take_request() {
             self.reset();
+        } else if self.after.is_none() && self.retry_at.is_some_and(|at| timer::now() >= at) {
+            *self = Self { backoff: self.backoff, ..Self::new(Arc::clone(&self.store)) };
         }
         if self.after.is_none() {
             (self.steps, self.has_lost) = (1, false);
@@ -82,14 +89,28 @@ impl RescueJob {
         control.advance(0, report.rescued);
         self.has_lost |= !postponed.is_empty() || !report.lost.is_empty();
         self.postponed.extend(report.lost.into_iter().take(POSTPONED_MAX - self.postponed.len()));
+        // The first error brings the next attempt forward.
+        self.retry_at.take_if(|_| report.error.is_some() && self.error.is_none());
         self.error = report.error.map(|error| error.to_string()).or(self.error.take());
         self.after = rows.get(BATCH - 1).map(|(row, _)| row.clone());
         if self.after.is_some() {
             self.steps += 1;
             return Ok(Step::Busy);
         }
-        self.error = self.error.take().filter(|_| self.has_lost);
+        self.plan_retry();
         self.error.clone().map_or(Ok(Step::Idle), |reason| Err(Error::Unavailable { reason }))
+    }
+
+    /// Sets the time of the next attempt at the end of a pass.
+    fn plan_retry(&mut self) {
+        self.error = self.error.take().filter(|_| self.has_lost);
+        if self.error.is_none() {
+            self.backoff = AFTER_ERRORS;
+        }
+        if self.retry_at.is_none() && !self.postponed.is_empty() {
+            let delay = if self.error.is_some() { self.backoff.next_delay() } else { RETRY_INTERVAL };
+            self.retry_at = Some(timer::now() + delay);
+        }
     }
 }
 
