@@ -184,7 +184,7 @@ impl IamService {
                 federate(root, &format!("share-link-{id}"))?
             }
             ShareLinkOwner::User { name, id } => {
-                let usable = UsableShares::OfLink(&state.lineage);
+                let usable = UsableShares::OfLink(&link, &state.lineage);
                 let user = self.load_user_with((link.account, canonical_id), name, usable).await?;
                 user.filter(|user| user.caller.user_id() == *id).ok_or_else(ended)?
             }

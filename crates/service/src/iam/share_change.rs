@@ -38,6 +38,8 @@ impl IamService {
         let needs_consent = self.needs_consent(transaction, account, share, &known).await?;
         let mut same = Vec::from_iter(known.iter().chain(&offers));
         same.retain(|(_, old)| old.bucket == share.bucket && old.key == share.key);
+        // A ban on links in any of them stays.
+        same.sort_by_key(|(_, old)| old.may_publish != Some(false));
         if let Some(((id, old), others)) = same.split_first() {
             let row = file_keys::share(id);
             let Some(stored) = self.store.identities().get::<Empty>(&row).await? else { return Ok(None) };

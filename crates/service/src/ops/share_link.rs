@@ -115,10 +115,10 @@ impl Service {
             ))
         };
         // Policies can depend on the visitor's address, so they decide only if no home or share allows the link.
-        if may_publish(UsableShares::OfLink(&lineage)).await? {
+        if may_publish(UsableShares::OfLink(link, &lineage)).await? {
             return Ok(LinkStanding::Valid);
         }
-        if let Some((_, rights)) = iam.user_of_link(link, UsableShares::OfLink(&lineage)).await?
+        if let Some((_, rights)) = iam.user_of_link(link, UsableShares::OfLink(link, &lineage)).await?
             && is_allowed(iam.as_visitor(owner, id), &rights).await?
         {
             return Ok(LinkStanding::Valid);

@@ -269,3 +269,33 @@ async fn lowering_a_share_also_lowers_the_one_that_a_rename_has_brought() {
     let status = async |method| bob.s3(method, (&ada.home, "d/e/plan"), "").await.0;
     assert_eq!((status("GET").await, status("PUT").await), (200, 403));
 }
+
+#[actix_rt::test]
+async fn a_ban_on_links_outlasts_the_share_that_a_rename_has_brought() {
+    for banned in ["d/e/plan", "other/memo"] {
+        let server = Server::new();
+        let (ada, bob) = colleagues(&server).await;
+        for key in ["d/e/plan", "other/memo"] {
+            let share =
+                json!({ "key": key, "name": "bob", "access": "change", "may_publish": key != banned });
+            ada.call("PUT", "shares", share).await;
+        }
+        ada.rename_over("other/memo", "d/e/plan").await;
+        ada.give("d/e/plan", "bob").await;
+        let link = json!({ "bucket": ada.home, "key": "d/e/plan", "access": "read" });
+        assert_eq!(server.api(Some(&bob.caller), "POST", "share-links", &link).await.0, 403, "{banned}");
+    }
+}
+
+#[actix_rt::test]
+async fn the_share_of_a_subfolder_keeps_no_part_of_a_suspended_link() {
+    let server = Server::new();
+    let (ada, bob) = colleagues(&server).await;
+    ada.give("d/", "bob").await;
+    ada.give("d/e/", "bob").await;
+    let visitor = bob.used_by(visitor(&server.visit(&bob.publish(&ada, "d/").await).await.1));
+    let status = async || visitor.s3("GET", (&ada.home, "d/e/plan"), "").await.0;
+    assert_eq!(status().await, 200);
+    ada.call("PUT", "shares", json!({ "key": "d/", "name": "bob", "access": "read" })).await;
+    assert_eq!(status().await, 403);
+}

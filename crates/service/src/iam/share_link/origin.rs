@@ -22,13 +22,16 @@ const OTHERS_MAX: usize = 50;
 #[derive(Clone, Copy)]
 pub(crate) enum UsableShares<'a> {
     All,
-    /// Those that the visitors of a link with this lineage get.
-    OfLink(&'a Lineage),
+    /// Those that the visitors of a link with this lineage get. Each covers all that the link leads to.
+    OfLink(&'a ShareLink, &'a Lineage),
 }
 
 impl UsableShares<'_> {
     pub(in crate::iam) fn includes(self, id: &str, share: &FileShare) -> bool {
-        let Self::OfLink(lineage) = self else { return true };
+        let Self::OfLink(link, lineage) = self else { return true };
+        if !share.covers(&link.bucket, &link.key) {
+            return false;
+        }
         let recorded = lineage.sources.iter().find_map(|source| match source {
             CredentialSource::Shares { ids, others } => Some(ids.iter().chain(others)),
             _ => None,
