@@ -217,7 +217,7 @@ impl Membership {
         Ok(())
     }
 
-    /// Commits a roster in which `volume` is removed. If it voted on metadata, commits no longer need its vote.
+    /// Commits a roster in which `volume` is removed, and closes its metadata replica. If it voted, commits no longer need its vote.
     fn commit_without_volume(
         &self,
         last_revision: &mut u64,
@@ -230,7 +230,10 @@ impl Membership {
         }
         match was_voter {
             true => self.commit_without_voter(last_revision, slots, roster, volume)?,
-            false => self.commit(last_revision, slots, roster)?,
+            false => {
+                self.detach_learner(volume)?;
+                self.commit(last_revision, slots, roster)?;
+            }
         }
         self.presence.lock().remove(volume);
         Ok(())

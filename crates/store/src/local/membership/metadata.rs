@@ -169,8 +169,17 @@ impl Membership {
         Ok(())
     }
 
-    /// Detaches the replicas that do not vote and will not. They come from interrupted attempts and from
-    /// removed volumes.
+    /// Detaches the replica of a volume that the roster does not name as a voter yet, if it has one. An open database would
+    /// keep a new volume at the same path from opening its own.
+    pub(super) fn detach_learner(&self, volume: VolumeId) -> Result<(), MembershipError> {
+        let name = volume.to_string();
+        if self.meta.replicas().iter().any(|replica| replica.name == name) {
+            self.meta.detach(&name)?;
+        }
+        Ok(())
+    }
+
+    /// Detaches the replicas that do not vote and will not. They come from interrupted attempts.
     fn detach_learners(
         &self,
         members: &VolumeMap,

@@ -101,6 +101,33 @@ async fn a_voter_loses_its_vote_before_its_removal_deletes_its_replica() {
 }
 
 #[tokio::test]
+async fn a_volume_that_is_lost_before_it_votes_leaves_its_path_to_the_next_one() {
+    let ward = Ward::new(3, 3).await;
+    ward.tend(2).await;
+    let (volumes, meta) = (ward.fixture.store.volumes(), &ward.fixture.meta);
+    volumes.adjust_metadata_replicas().await.unwrap();
+    let begun = timer::now();
+    let learner = loop {
+        let mut replicas = meta.replicas().into_iter();
+        match replicas.find(|replica| !replica.voter && replica.role == crate::meta::Role::Follower) {
+            Some(learner) => break learner,
+            None => assert!(timer::since(begun) < Duration::from_secs(20), "{:?}", meta.replicas()),
+        }
+        timer::sleep(Duration::from_millis(20)).await;
+    };
+    let lost = ward.fixture.volumes.iter().find(|volume| volume.id().to_string() == learner.name).unwrap();
+    std::fs::remove_dir_all(lost.root()).unwrap();
+    volumes.check_now().await.unwrap();
+    let new = volumes.replace(lost.id(), lost.root()).await.unwrap();
+    while !meta.replicas().iter().any(|replica| replica.voter && replica.name == new.to_string()) {
+        assert!(timer::since(begun) < Duration::from_secs(40), "{:?}", meta.replicas());
+        volumes.adjust_metadata_replicas().await.unwrap();
+        timer::sleep(Duration::from_millis(20)).await;
+    }
+    assert_eq!(meta.replicas().len(), 3);
+}
+
+#[tokio::test]
 async fn removing_voters_changes_roster_and_commits_in_a_safe_order() {
     let ward = Ward::new(3, 1).await;
     ward.tend(3).await;
