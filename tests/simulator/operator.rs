@@ -163,6 +163,11 @@ impl World<'_> {
         if bucket.settings.expires {
             return self.pass_days().map(drop);
         }
+        for (key, _) in bucket.objects.iter().filter(|(_, object)| object.is_cold) {
+            // An archived object cannot be read while the link is cut, nor until the server has noticed its return.
+            self.mend(Link::Archive);
+            self.send(|root| root.get(&format!("/{}/{key}", bucket.name)))?;
+        }
         self.check_objects(&self.sites[0].client(), &bucket.name, bucket, &KEYS)?;
         self.note_state(slot);
         Ok(())
