@@ -53,6 +53,10 @@ pub struct PackJob {
     waiting_since: Option<Instant>,
     /// Sources that could not be read, and the time of the next attempt.
     postponed: (HashSet<BlobId>, Instant),
+    /// The reason why the last pass for the request has not completed it.
+    request_error: Option<String>,
+    /// Packs that have kept erased content in the last pass.
+    with_erased: HashSet<BlobId>,
     /// `true` while the status shows the job as running. Most passes find nothing to do.
     is_begun: bool,
 }
@@ -70,6 +74,8 @@ impl PackJob {
             search: Duration::ZERO,
             waiting_since: None,
             postponed,
+            request_error: None,
+            with_erased: HashSet::new(),
             is_begun: false,
         }
     }
@@ -95,8 +101,9 @@ impl PackJob {
             let continues = pass.step(self.store.maintenance(), &CountingThrottle(control)).await?;
             self.search += if is_writing { Duration::ZERO } else { timer::since(begun) };
             if !continues {
-                self.end_request(&pass.report, control);
-                return self.end(pass, last);
+                self.end_request(&pass.report);
+                let has_new_erased = self.report_obstacle(&pass.report, control);
+                return self.end(pass, last.filter(|_| !has_new_erased));
             }
             // A pass without work is one step, so that the job stays idle.
             if self.is_begun {
@@ -121,15 +128,26 @@ impl PackJob {
     }
 
     /// Ends the request if a pass has completed it. Otherwise the status shows its error until the pass is repeated.
-    fn end_request(&mut self, report: &PackReport, control: &JobControl) {
+    fn end_request(&mut self, report: &PackReport) {
         if !std::mem::take(&mut self.completes_request) {
             return;
         }
         // Full volumes, which the status reports, would fail each repetition.
         let error = report.error.as_ref().filter(|error| !matches!(error, Error::NoSpace));
-        control.set_obstacle(error.map(ToString::to_string));
+        self.request_error = error.map(ToString::to_string);
         self.request.take_if(|_| error.is_none() && !report.has_skipped);
         self.request_due = timer::now() + PAUSE_MAX;
+    }
+
+    /// Shows a failed request in the status, or erased content that two passes in a row have left: a single one can have met a lock.
+    /// Returns whether a pack has kept such content for the first time.
+    fn report_obstacle(&mut self, report: &PackReport, control: &JobControl) -> bool {
+        let before = std::mem::replace(&mut self.with_erased, report.with_erased.iter().copied().collect());
+        let kept = self.with_erased.intersection(&before).count();
+        control.set_obstacle(
+            self.request_error.clone().or_else(|| (kept > 0).then(|| erased_content_stays(kept))),
+        );
+        kept < self.with_erased.len()
     }
 
     fn show_running(&mut self, control: &JobControl) {
@@ -174,6 +192,14 @@ impl PackJob {
         self.is_begun = false;
         report.error.map_or(Ok(Step::Idle), Err)
     }
+}
+
+fn erased_content_stays(packs: usize) -> String {
+    let packs = if packs == 1 { "1 pack".to_owned() } else { format!("{packs} packs") };
+    format!(
+        "erased content stays in {packs} that cannot be rewritten. If objects are lost, restore or delete them; otherwise check that all \
+         volumes are available and have room, and that storage.parity is set. Then run `holdall job start pack`"
+    )
 }
 
 impl Job for PackJob {

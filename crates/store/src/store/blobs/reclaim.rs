@@ -75,7 +75,7 @@ impl<'a> BlobMaintenance<'a> {
             return self.reclaim_shared(shared_mode, key, row).await;
         }
         let processed = self.delete_unreferenced(key, row, UndeletedFiles::Awaited).await?;
-        self.delete_quarantined(processed.iter()).await;
+        self.delete_quarantined(processed.iter()).await?;
         self.commit_reclaim(processed).await
     }
 
@@ -90,20 +90,27 @@ impl<'a> BlobMaintenance<'a> {
         for (key, row) in rows {
             processed.push(self.delete_unreferenced(key, row, UndeletedFiles::Awaited).await);
         }
-        self.delete_quarantined(processed.iter().flatten().flatten()).await;
-        join_all(processed.into_iter().map(async |processed| self.commit_reclaim(processed?).await)).await
+        let has_failed = self.delete_quarantined(processed.iter().flatten().flatten()).await.is_err();
+        let finish = async |processed: Result<Option<ProcessedRow>, Error>| {
+            let processed = processed?;
+            // Only the rows stay whose own copies cannot be deleted.
+            if has_failed {
+                self.delete_quarantined(processed.iter()).await?;
+            }
+            self.commit_reclaim(processed).await
+        };
+        join_all(processed.into_iter().map(finish)).await
     }
 
-    /// Deletes the bad copies of deleted blobs. A volume that fails does not keep the space of the others from being reclaimed.
-    async fn delete_quarantined(self, processed: impl Iterator<Item = &ProcessedRow>) {
+    /// Deletes the bad copies of deleted blobs, on all volumes that respond.
+    async fn delete_quarantined(self, processed: impl Iterator<Item = &ProcessedRow>) -> Result<(), Error> {
         let (blobs, members) =
             (Vec::from_iter(processed.filter_map(|row| row.deleted)), self.store.local_volumes.members());
         let slots = members.slots().iter().filter(|slot| !blobs.is_empty() && slot.answers());
-        for result in join_all(slots.map(|slot| slot.remove_quarantined(blobs.clone()))).await {
-            if let Err(error) = result {
-                tracing::warn!(%error, "copies of deleted content may remain in quarantine");
-            }
-        }
+        let removals = join_all(slots.map(|slot| slot.remove_quarantined(blobs.clone()))).await;
+        removals.into_iter().collect::<Result<(), _>>().map_err(|failure| {
+            Error::unavailable(format!("deleted content cannot be removed from quarantine: {failure}"))
+        })
     }
 
     /// Returns whether the old files of a deleted blob must stay for now: for a running read, or in shared mode for the reclaim delay.

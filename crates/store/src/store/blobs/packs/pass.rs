@@ -39,6 +39,8 @@ pub struct PackReport {
     pub has_skipped: bool,
     /// Sources with content that could not be read.
     pub unreadable: Vec<BlobId>,
+    /// Packs that still have content which an operator has erased.
+    pub with_erased: Vec<BlobId>,
     /// The last reason why a pack could not be written.
     pub error: Option<Error>,
 }
@@ -92,6 +94,13 @@ impl BlobMaintenance<'_> {
     pub fn pack_backlog(self) -> PackBacklog {
         *self.store.inspection.pack_backlog.read()
     }
+
+    /// Returns those of the packs that still have a row.
+    async fn remaining_packs(self, ids: &[BlobId]) -> Result<Vec<BlobId>, Error> {
+        let rows =
+            self.store.metadata.get_all::<Pack>(ids.iter().copied().map(packs::pack).collect()).await?;
+        Ok(ids.iter().zip(rows).filter_map(|(id, row)| row.map(|_| *id)).collect())
+    }
 }
 
 impl PackPass {
@@ -135,6 +144,7 @@ impl PackPass {
                 let garbage =
                     blobs.store.metadata.scan::<MemberLength>(SystemRow::PackGarbage.row(), None, 1);
                 self.report.has_uncounted = !garbage.await?.is_empty();
+                self.report.with_erased = blobs.remaining_packs(&self.report.with_erased).await?;
                 *blobs.store.inspection.pack_backlog.write() = self.backlog;
                 return Ok(false);
             }
@@ -160,6 +170,7 @@ impl PackPass {
             if self.policy.protects(pack) {
                 continue;
             }
+            self.report.with_erased.extend(pack.has_erased.then_some(id));
             // After a crash, the count can include uploads that were never committed, and members that have moved.
             let candidate = self.policy.of_pack(id, pack);
             let may_be_empty = candidate.is_some() || pack.garbage_since.is_some();
