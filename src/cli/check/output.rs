@@ -238,6 +238,7 @@ pub(super) fn shared_report(report: &SharedReport) -> Lines {
     if report.damaged_parts > 0 {
         text.push(format_args!("{} missing or damaged; --examples lists more:", parts(report.damaged_parts)));
         report.damaged.iter().for_each(|part| text.push(format_args!("  - {part}")));
+        text.push("This check changes nothing. Run `holdall job start scrub`, so that the servers report these parts and repair them.");
     }
     if report.is_clean() {
         text.push("No damage.");
