@@ -157,8 +157,28 @@ impl IamService {
         Err(Error::new(ErrorCode::SlowDown))
     }
 
-    /// Deletes a share or offer of this file or folder, also while it is suspended. The deletion has been authorized.
-    pub(crate) async fn delete_share(&self, (bucket, key): (BucketId, &str), id: &str) -> Result<(), Error> {
+    /// Ends the access of a recipient to a file or folder: deletes this share or offer, and any other that a rename over the file has
+    /// brought to the same recipient. The deletion has been authorized.
+    pub(crate) async fn revoke_share(&self, place: (BucketId, &str), id: &str) -> Result<(), Error> {
+        let recipient = |id: &str| id.rsplit_once('/').map(|(recipient, _)| recipient.to_owned());
+        let shares = self.shares_of(place.0, place.1).await?;
+        let (listed, id) = (
+            Vec::from_iter(shares.iter().map(|(id, _)| share_offer::public_id(id))),
+            share_offer::public_id(id),
+        );
+        // The named share goes last, so an interrupted call can be repeated.
+        let is_duplicate = |other: &&String| **other != id && recipient(other) == recipient(&id);
+        for other in listed.iter().filter(|_| listed.contains(&id)).filter(is_duplicate) {
+            match self.delete_share(place, other).await {
+                Err(error) if error.code != ErrorCode::NoSuchEntity => return Err(error),
+                _ => {}
+            }
+        }
+        self.delete_share(place, &id).await
+    }
+
+    /// Deletes one share or offer of this file or folder, also while it is suspended. The deletion has been authorized.
+    pub(super) async fn delete_share(&self, (bucket, key): (BucketId, &str), id: &str) -> Result<(), Error> {
         let id = share_offer::public_id(id);
         let ids = [share_offer::offer_id(&id), id];
         for _ in 0..ATTEMPTS_MAX {

@@ -299,3 +299,35 @@ async fn the_share_of_a_subfolder_keeps_no_part_of_a_suspended_link() {
     ada.call("PUT", "shares", json!({ "key": "d/", "name": "bob", "access": "read" })).await;
     assert_eq!(status().await, 403);
 }
+
+#[actix_rt::test]
+async fn revoking_a_share_also_revokes_the_one_that_a_rename_has_brought() {
+    for revoked in 0..2 {
+        let server = Server::new();
+        let (ada, bob) = colleagues(&server).await;
+        let eve = server.registered("eve", 1000).await;
+        let shares = [ada.give("d/e/plan", "bob").await, ada.give("other/memo", "bob").await];
+        ada.give("other/memo", "eve").await;
+        ada.rename_over("other/memo", "d/e/plan").await;
+        ada.call("DELETE", "shares", json!({ "key": "d/e/plan", "id": shares[revoked]["id"] })).await;
+        let status = async |person: &Person<'_>| person.s3("GET", (&ada.home, "d/e/plan"), "").await.0;
+        assert_eq!((status(&bob).await, status(&eve).await), (403, 200), "{revoked}");
+    }
+}
+
+#[actix_rt::test]
+async fn a_handover_to_its_owner_does_not_resume_a_link() {
+    let server = Server::new();
+    let (ada, bob) = colleagues(&server).await;
+    ada.give("d/", "staff").await;
+    let link = bob.publish(&ada, "d/e/plan").await;
+    let earlier = server.visit(&link).await.1;
+    ada.call("PUT", "shares", json!({ "key": "d/", "name": "staff", "is_group": true, "access": "read" }))
+        .await;
+    server.hand_over("ada", "bob").await;
+    bob.assert_needs_renewal(&link, &earlier, (&ada, "d/e/plan")).await;
+
+    let own = bob.publish(&ada, "other/memo").await;
+    let visitor = bob.used_by(visitor(&server.visit(&own).await.1));
+    assert_eq!(visitor.s3("GET", (&ada.home, "other/memo"), "").await.0, 200);
+}

@@ -127,6 +127,15 @@ async fn a_share_gives_only_what_its_owner_may_do_now() {
     assert_eq!(bob.s3("GET", (&eve.home, "work/b"), "").await.0, 200, "the share of another owner");
 }
 
+impl Server {
+    pub(super) async fn hand_over(&self, from: &str, to: &str) {
+        let operator = self.service.operator("HandOver", None);
+        let call = IamContext::new(self.service.iam(), &operator, handover::ACTION).unwrap();
+        let [from, to] = [from, to].map(|name| Name::new(name, Name::SHORT).unwrap());
+        Box::pin(handover::hand_over(&call, &from, &to)).await.unwrap();
+    }
+}
+
 #[actix_rt::test]
 async fn a_share_in_a_home_that_was_handed_over_has_the_permissions_of_the_heir() {
     let server = Server::new();
@@ -134,10 +143,7 @@ async fn a_share_in_a_home_that_was_handed_over_has_the_permissions_of_the_heir(
     server.registered("eve", 1000).await;
     ada.put(&["work/a"]).await;
     ada.call("PUT", "shares", json!({ "key": "work/", "name": "bob", "access": "read" })).await;
-    let operator = server.service.operator("HandOver", None);
-    let call = IamContext::new(server.service.iam(), &operator, handover::ACTION).unwrap();
-    let [from, to] = ["ada", "eve"].map(|name| Name::new(name, Name::SHORT).unwrap());
-    Box::pin(handover::hand_over(&call, &from, &to)).await.unwrap();
+    server.hand_over("ada", "eve").await;
     assert_eq!(bob.s3("GET", (&ada.home, "work/a"), "").await.0, 200);
     let denial = policy(&[statement("Deny", "s3:GetObject", "*")]);
     let limits = [("UserName", "eve"), ("PolicyName", "limits"), ("PolicyDocument", denial.as_str())];

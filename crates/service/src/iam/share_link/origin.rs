@@ -7,7 +7,6 @@ use crate::base::Lineage;
 use crate::base::Timestamp;
 use crate::iam::Error;
 use crate::iam::IamService;
-use crate::iam::home;
 use crate::store::file_keys;
 use crate::store::records::Empty;
 use crate::store::records::FileShare;
@@ -37,16 +36,16 @@ impl UsableShares<'_> {
             _ => None,
         });
         match recorded {
-            Some(mut ids) => share.is_ownership() || ids.any(|known| known == id),
-            // Links from before format 14 name no shares, and the shares of that time have no date.
-            None => share.created == Timestamp::default(),
+            Some(mut ids) => ids.any(|known| known == id),
+            // Links from before format 14 name no shares. The shares of that time have no date, and none came from a handover.
+            None => share.created == Timestamp::default() && !share.is_ownership(),
         }
     }
 }
 
 /// The right by which a user may publish a file or folder.
 pub(crate) enum PublishingRight {
-    /// The user owns the home.
+    /// The home is the user's first one. One that was handed over is a share.
     Home,
     /// A [`CredentialSource::Shares`].
     Shares(CredentialSource),
@@ -75,7 +74,7 @@ impl IamService {
         link: &ShareLink,
         usable: UsableShares<'_>,
     ) -> Result<PublishingRight, Error> {
-        if home::owned(self, user).await?.contains(&link.bucket) {
+        if self.login_of(user).await?.home.is_some_and(|home| home.bucket == link.bucket) {
             return Ok(PublishingRight::Home);
         }
         let mut shares = self.received_shares(user).await?;

@@ -283,7 +283,7 @@ impl FileLayer<'_> {
         if key.is_empty() && bucket.files.team.is_none() {
             return Err(invalid("The owner of a home changes only by a handover."));
         }
-        self.service.iam().delete_share((bucket.id(), key), id).await?;
+        self.service.iam().revoke_share((bucket.id(), key), id).await?;
         self.context.entry(DELETE_SHARE, &format!("arn:aws:s3:::{}/{key} {id}", bucket.name)).changed();
         Ok(())
     }
