@@ -31,19 +31,35 @@ fn is_newer_than(folder: TrashId, file: &records::Object, entries: &[TrashEntry]
 }
 
 impl KeyHistory {
-    /// Returns the removal of the present file and the first restore after the entry `since`, which has undone it. Returns `None`
-    /// if the file is newer than that entry, or if more than saves have followed the restore.
-    fn return_after(&self, since: TrashId) -> Option<(&TrashEntry, &TrashEntry)> {
-        let index = self.entries.iter().position(|it| it.name.id > since && it.is_restore())?;
-        let (earlier, content) = (&self.entries[..index], self.content_after(index)?);
-        let removal =
-            earlier.iter().rfind(|it| it.is_removal() && is_same_write(&it.version.record, content))?;
+    /// Returns the removal that the entry at `index` has undone, if that is a restore and only saves have followed it.
+    fn undone_by(&self, index: usize) -> Option<&TrashEntry> {
+        let content = self.content_after(index).filter(|_| self.entries[index].is_restore())?;
         let is_save = |entry: &TrashEntry| {
             matches!(entry.name.id.kind, TrashKind::Removed | TrashKind::Changed) || entry.completes_save()
         };
-        let is_same =
-            self.entries[index + 1..].iter().all(is_save) && !is_newer_than(since, content, earlier);
-        is_same.then_some((removal, &self.entries[index]))
+        let mut earlier = self.entries[..index].iter();
+        let removal = earlier.rfind(|it| it.is_removal() && is_same_write(&it.version.record, content))?;
+        self.entries[index + 1..].iter().all(is_save).then_some(removal)
+    }
+
+    /// Returns the restore that has made the content of a deletion the present file, unless that content had returned before.
+    /// Other files may have had the name in between.
+    fn return_of(&self, deletion: &TrashKey) -> Option<&TrashEntry> {
+        let deleted = self.entries.iter().position(|it| it.name == *deletion)?;
+        let brings_it = |index: &usize| {
+            let is_same = |content| is_same_write(&self.entries[deleted].version.record, content);
+            self.entries[*index].is_restore() && self.content_after(*index).is_some_and(is_same)
+        };
+        let index = (deleted + 1..self.entries.len()).find(brings_it)?;
+        (self.undone_by(index)?.name == *deletion).then(|| &self.entries[index])
+    }
+
+    /// Returns the removal of the present file that the first restore after the deletion of its folder has undone. Returns `None`
+    /// if the file is newer than that deletion, or if more than saves have followed the restore.
+    fn return_with(&self, folder: TrashId) -> Option<&TrashEntry> {
+        let index = self.entries.iter().position(|it| it.name.id > folder && it.is_restore())?;
+        let is_newer = is_newer_than(folder, self.content_after(index)?, &self.entries[..index]);
+        self.undone_by(index).filter(|_| !is_newer)
     }
 }
 
@@ -79,9 +95,7 @@ impl Trash<'_> {
         }
         let current = self.store.objects().read_row(keys::current(deletion.bucket, &deletion.key)).await?;
         let history = self.history(deletion.bucket, &deletion.key).await?;
-        let has_returned = history
-            .return_after(deletion.id)
-            .is_some_and(|(removal, restore)| removal.name == *deletion && restore.name.id.at >= started);
+        let has_returned = history.return_of(deletion).is_some_and(|restore| restore.name.id.at >= started);
         Ok(current.filter(|_| has_returned))
     }
 
@@ -133,7 +147,7 @@ impl Trash<'_> {
             };
             return Ok(undone.filter(was_inside).map(|entry| entry.name.id.at));
         }
-        Ok(history.return_after(folder.id).map(|(removal, _)| removal.name.id.at))
+        Ok(history.return_with(folder.id).map(|removal| removal.name.id.at))
     }
 
     /// Returns whether one of these deleted files was never in the folder that has the name of its own now.
