@@ -251,7 +251,10 @@ impl HomeTransfer<'_> {
                 return Ok(());
             };
             let mut share = FileShare { owner: Some(self.new_owner()), ..stored.record };
-            if !share.is_group && share.recipient == self.heir.name {
+            if !share.is_group
+                && (share.recipient == self.heir.name
+                    || service.profile(self.call.account, &share.recipient).await?.blocks(&share))
+            {
                 return service.delete_share((self.bucket, &share.key), id).await;
             }
             // A share outlasts the keys of its former owner, but one that has ended or is to expire gains nothing.

@@ -157,48 +157,52 @@ impl IamService {
         Err(Error::new(ErrorCode::SlowDown))
     }
 
-    /// Ends the access of a recipient to a file or folder: deletes this share or offer, and any other that a rename over the file has
-    /// brought to the same recipient. The deletion has been authorized.
+    /// Ends the access of a recipient to a file or folder: deletes this share, and all other shares and offers that a rename over the
+    /// file has brought to that recipient. An offer takes only offers with it. The deletion has been authorized.
     pub(crate) async fn revoke_share(&self, place: (BucketId, &str), id: &str) -> Result<(), Error> {
         let recipient = |id: &str| id.rsplit_once('/').map(|(recipient, _)| recipient.to_owned());
-        let shares = self.shares_of(place.0, place.1).await?;
-        let (listed, id) = (
-            Vec::from_iter(shares.iter().map(|(id, _)| share_offer::public_id(id))),
-            share_offer::public_id(id),
-        );
-        // The named share goes last, so an interrupted call can be repeated.
-        let is_duplicate = |other: &&String| **other != id && recipient(other) == recipient(&id);
-        for other in listed.iter().filter(|_| listed.contains(&id)).filter(is_duplicate) {
-            match self.delete_share(place, other).await {
-                Err(error) if error.code != ErrorCode::NoSuchEntity => return Err(error),
-                _ => {}
-            }
-        }
-        self.delete_share(place, &id).await
+        let is_duplicate = |named: &str, other: &str| {
+            [named, &share_offer::offer_id(named)]
+                .into_iter()
+                .any(|named| recipient(named) == recipient(other))
+        };
+        self.delete_shares(place, id, is_duplicate).await
     }
 
     /// Deletes one share or offer of this file or folder, also while it is suspended. The deletion has been authorized.
-    pub(super) async fn delete_share(&self, (bucket, key): (BucketId, &str), id: &str) -> Result<(), Error> {
+    pub(super) async fn delete_share(&self, place: (BucketId, &str), id: &str) -> Result<(), Error> {
+        self.delete_shares(place, id, |named, other| named == other).await
+    }
+
+    /// Deletes those shares and offers of a file or folder that `selects` accepts. It gets the id of the row of the named one, and that of each.
+    async fn delete_shares(
+        &self,
+        (bucket, key): (BucketId, &str),
+        id: &str,
+        selects: impl Fn(&str, &str) -> bool,
+    ) -> Result<(), Error> {
         let id = share_offer::public_id(id);
+        // In this order, an offer that is accepted meanwhile is found.
         let ids = [share_offer::offer_id(&id), id];
         for _ in 0..ATTEMPTS_MAX {
-            let (mut transaction, mut is_known, mut listed_at) = (Transaction::new(), false, key.to_owned());
-            let mut exists = false;
+            let (mut transaction, mut listed_at, mut exists) = (Transaction::new(), key.to_owned(), false);
             for id in &ids {
                 let share = self.record::<FileShare>(&file_keys::share(id)).await?;
                 exists |= share.is_some();
                 listed_at = share.filter(|it| shown(&it.key) == shown(key)).map_or(listed_at, |it| it.key);
             }
+            let mut deleted = Vec::new();
             let remove = |path: &mut crate::store::records::SharedPath| {
-                is_known = path.shares.iter().any(|known| ids.contains(known));
-                path.shares.retain(|known| !ids.contains(known));
+                if let Some(named) = ids.iter().find(|id| path.shares.contains(id)) {
+                    deleted.extend(path.shares.extract_if(.., |other| selects(named, other)));
+                }
             };
             self.store.sharing().edit(&mut transaction, (bucket, &listed_at), remove).await?;
             // The list can name a share that another one has replaced.
-            if !is_known || !exists {
+            if deleted.is_empty() || !exists {
                 return Err(no_such_share());
             }
-            ids.iter().for_each(|id| transaction.delete(file_keys::share(id)));
+            deleted.iter().for_each(|id| transaction.delete(file_keys::share(id)));
             if self.store.identities().commit(transaction).await? {
                 return Ok(());
             }

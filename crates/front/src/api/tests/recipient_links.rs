@@ -302,14 +302,20 @@ async fn the_share_of_a_subfolder_keeps_no_part_of_a_suspended_link() {
 
 #[actix_rt::test]
 async fn revoking_a_share_also_revokes_the_one_that_a_rename_has_brought() {
-    for revoked in 0..2 {
+    for (revoked, is_in_bin) in [(0, false), (1, false), (0, true)] {
         let server = Server::new();
         let (ada, bob) = colleagues(&server).await;
         let eve = server.registered("eve", 1000).await;
         let shares = [ada.give("d/e/plan", "bob").await, ada.give("other/memo", "bob").await];
         ada.give("other/memo", "eve").await;
         ada.rename_over("other/memo", "d/e/plan").await;
+        if is_in_bin {
+            ada.remove("d/e/plan").await;
+        }
         ada.call("DELETE", "shares", json!({ "key": "d/e/plan", "id": shares[revoked]["id"] })).await;
+        if is_in_bin {
+            ada.call("POST", "restore", json!({ "keys": ["d/e/plan"] })).await;
+        }
         let status = async |person: &Person<'_>| person.s3("GET", (&ada.home, "d/e/plan"), "").await.0;
         assert_eq!((status(&bob).await, status(&eve).await), (403, 200), "{revoked}");
     }
@@ -330,4 +336,47 @@ async fn a_handover_to_its_owner_does_not_resume_a_link() {
     let own = bob.publish(&ada, "other/memo").await;
     let visitor = bob.used_by(visitor(&server.visit(&own).await.1));
     assert_eq!(visitor.s3("GET", (&ada.home, "other/memo"), "").await.0, 200);
+}
+
+#[actix_rt::test]
+async fn declining_a_second_offer_of_a_file_keeps_the_accepted_one() {
+    let server = Server::new();
+    let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    ada.put(&["plan", "memo"]).await;
+    bob.call("PUT", "offers", json!({ "asks_first": true })).await;
+    let offers = [ada.give("plan", "bob").await, ada.give("memo", "bob").await];
+    ada.rename_over("memo", "plan").await;
+    bob.call("POST", "offers", json!({ "id": offers[0]["id"] })).await;
+    bob.call("DELETE", "shares", json!({ "bucket": ada.home, "key": "plan", "id": offers[1]["id"] })).await;
+    assert_eq!(bob.s3("GET", (&ada.home, "plan"), "").await.0, 200);
+}
+
+#[actix_rt::test]
+async fn a_restored_file_gets_its_share_back_although_other_files_have_had_its_name() {
+    let server = Server::new();
+    let (ada, bob) = colleagues(&server).await;
+    ada.give("other/memo", "bob").await;
+    ada.remove("other/memo").await;
+    let status = async |key| bob.s3("GET", (&ada.home, key), "").await.0;
+    ada.put(&["other/memo"]).await;
+    ada.rename_over("other/memo", "other/second").await;
+    assert_eq!((status("other/memo").await, status("other/second").await), (403, 403));
+    ada.call("POST", "restore", json!({ "keys": ["other/memo"] })).await;
+    assert_eq!((status("other/memo").await, status("other/second").await), (200, 403));
+}
+
+#[actix_rt::test]
+async fn an_heir_controls_each_share_that_a_handover_keeps() {
+    let server = Server::new();
+    let ((ada, bob), eve) = (colleagues(&server).await, server.registered("eve", 1000).await);
+    ada.give("d/", "staff").await;
+    ada.give("other/", "bob").await;
+    bob.call("PUT", "blocked", json!({ "name": "eve" })).await;
+    server.hand_over("ada", "eve").await;
+    let lowered =
+        json!({ "bucket": ada.home, "key": "d/", "name": "staff", "is_group": true, "access": "read" });
+    eve.call("PUT", "shares", lowered).await;
+    let status = async |method, key| bob.s3(method, (&ada.home, key), "").await.0;
+    assert_eq!((status("GET", "d/e/plan").await, status("PUT", "d/e/plan").await), (200, 403));
+    assert_eq!(status("GET", "other/memo").await, 403, "Bob accepts no shares from Eve");
 }

@@ -204,9 +204,8 @@ impl FileLayer<'_> {
         let (owner, mut lineage) = (self.require_owner(&bucket, key).await?, Lineage::default());
         if owner.is_some() {
             self.check_shareable(&bucket, key, access).await?;
-            let groups = self.service.iam().groups_of(self.caller).await?;
-            if is_group && !groups.iter().any(|group| group.name.eq_ignore_ascii_case(&name)) {
-                return Err(Error::with(ErrorCode::NoSuchEntity, "You are in no group with this name."));
+            if is_group {
+                self.require_known_group(&bucket, key, &name).await?;
             }
             lineage = self.service.iam().share_lineage(self.context);
         } else if !self.is_named_team_manager(&bucket.name) {
@@ -231,6 +230,24 @@ impl FileLayer<'_> {
         let id = self.service.iam().put_share(self.caller, bucket.id(), share, user_id.as_deref()).await?;
         self.context.entry(SHARE, &format!("arn:aws:s3:::{}/{key} {id}", bucket.name)).changed();
         Ok(id)
+    }
+
+    /// Refuses a group unless the caller is in it, or a share of this file or folder with it gives access: its owner can always lower that.
+    async fn require_known_group(&self, bucket: &OpenBucket, key: &str, name: &str) -> Result<(), Error> {
+        let iam = self.service.iam();
+        let mut is_known =
+            iam.groups_of(self.caller).await?.iter().any(|group| group.name.eq_ignore_ascii_case(name));
+        for (_, share) in iam.shares_of(bucket.id(), key).await? {
+            is_known = is_known
+                || share.is_group
+                    && share.recipient.eq_ignore_ascii_case(name)
+                    && iam.is_share_in_force(self.caller.account, &share).await?;
+        }
+        if is_known {
+            Ok(())
+        } else {
+            Err(Error::with(ErrorCode::NoSuchEntity, "You are in no group with this name."))
+        }
     }
 
     /// Checks that the caller may share a file or folder of its home.
