@@ -191,7 +191,7 @@ struct BackupRestoreArgs {
     /// Number of parity shards on the new volumes [default: 0] [env: HOLDALL_PARITY]
     #[arg(long, value_name = "N")]
     parity: Option<String>,
-    /// Continue if parts of objects are damaged or missing in the backup, and name these objects
+    /// Without --bucket: continue if parts of objects are damaged or missing in the backup, and name these objects
     #[arg(long)]
     skip_damaged: bool,
     /// Use empty directories although this machine had volumes there. Check first that the new disks are mounted
@@ -416,13 +416,16 @@ fn restore_all(target: &BackupTarget, options: &RemoteArgs, args: &BackupRestore
     });
     if restored.as_ref().is_err_and(|error| error.to_string().starts_with("the file ")) {
         say_aside!(
-            "holdall: --id selects another backup. If the name of the file begins with parts/, --skip-damaged restores all other objects"
+            "holdall: to restore another backup, empty the storage again and use --id. If the name of the file begins with parts/, --skip-damaged restores all other objects"
         );
     }
     let restored = restored.context("the backup was not restored, and no server starts on a part of it")?;
     let (backup, mut text) = (BackupDocument::from(restored.summary), Lines::default());
     text.push(format_args!("Restored the backup {} of {}: {}.", backup.id, backup.time, contents(&backup)));
     restored.notes.iter().cloned().chain(archive_note(&backup)).for_each(|note| text.push(note));
+    if backup.buckets == 0 && args.id.is_none() {
+        text.push("Warning: the newest backup is empty. `holdall backup list` shows earlier ones; empty the storage again, and select one with --id.");
+    }
     text.push("The restored server has no backup schedule and no standby. Start it with `holdall serve`, and the same storage settings.");
     options.print(&serde_json::json!({ "backup": backup, "notes": restored.notes }), text)?;
     let parts = human::count(restored.skipped, "damaged part was", "damaged parts were");

@@ -38,6 +38,7 @@ use std::time::Duration;
 
 use zeroize::Zeroizing;
 
+use crate::base::Timestamp;
 use crate::meta::keys::recovery;
 use crate::meta::records::BackupPlan;
 use crate::meta::transfer;
@@ -50,6 +51,7 @@ use crate::store::Error;
 use crate::store::RecoveryKeys;
 use crate::store::Store;
 use crate::store::Throttle;
+use crate::sys::failpoint::failpoint;
 
 /// Maximum number of targets. Each has a row, and two series in the metrics.
 const PLANS_MAX: usize = 32;
@@ -253,15 +255,25 @@ impl Backups<'_> {
                 format!("the backup was written, but no old one is deleted, because {reason}"),
             );
         }
-        let pruned = repository.prune(plan, self.store).await;
+        let pruned = self.expire(&repository, plan).await;
         plan.pooled = repository.files.pooled_backups().await?;
         extend_locks(&repository, plan, &manifest.summary.id).await;
-        let oldest = pruned.map_err(|error| {
-            let is_damage = matches!(error, RecoveryError::Damaged { .. });
-            let advice = "; find the damaged backup with `holdall backup verify --id`, and remove it with `holdall backup delete`";
-            format!("old backups were not deleted: {error}{}", if is_damage { advice } else { "" })
-        })?;
-        Ok(self.narrow_span(&repository, oldest).await?)
+        Ok(self.narrow_span(&repository, pruned?).await?)
+    }
+
+    /// Deletes old backups, and then their files. Returns the time of [`Repository::prune`].
+    async fn expire(self, repository: &Repository, plan: &BackupPlan) -> Result<Timestamp, String> {
+        let pruned = repository.prune(plan, self.store).await;
+        let oldest = pruned.map_err(|error| format!("old backups were not deleted: {error}"))?;
+        if plan.unconfirmed.is_none() {
+            failpoint!("store::backup::before_unlink");
+            repository.collect_garbage(plan, self.store).await.map_err(|error| {
+                let is_damage = matches!(error, RecoveryError::Damaged { .. });
+                let advice = "; find the damaged backup with `holdall backup verify --id`, and remove it with `holdall backup delete`";
+                format!("the space of deleted backups was not freed: {error}{}", if is_damage { advice } else { "" })
+            })?;
+        }
+        Ok(oldest)
     }
 
     /// Opens the repository of a plan.

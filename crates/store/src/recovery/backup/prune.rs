@@ -32,7 +32,6 @@ use crate::recovery::backup::repository::Repository;
 use crate::recovery::refuse;
 use crate::store::Error;
 use crate::store::Store;
-use crate::sys::failpoint::failpoint;
 
 /// Name of the empty file that exists from the deletion of a backup until its files are deleted too.
 const GARBAGE: &str = "garbage";
@@ -47,7 +46,7 @@ struct UsedFiles {
 }
 
 impl Repository {
-    /// Deletes the backups that neither a plan keeps nor a restore reads, and then unused files. Returns the earliest time of the
+    /// Deletes the backups that neither a plan keeps nor a restore reads. Returns the earliest time of the
     /// others, or 0 if their dates are out of order, or if deletions are suspended.
     /// No backup may be running.
     pub(super) async fn prune(&self, plan: &BackupPlan, store: &Store) -> Result<Timestamp, RecoveryError> {
@@ -76,8 +75,6 @@ impl Repository {
         unreadable.retain(|id| old.first().is_some_and(|expired| id < expired));
         old.append(&mut unreadable);
         self.delete_backups(&old).await?;
-        failpoint!("store::backup::before_unlink");
-        self.collect_garbage(plan, store).await?;
         Ok(kept
             .into_iter()
             .map(|at| backups[at].summary.time)
@@ -119,7 +116,17 @@ impl Repository {
         }
         let mut used = UsedFiles::default();
         for id in self.backup_ids().await? {
-            self.add_used(&mut used, &self.get(&format!("{MANIFESTS}/{id}")).await?).await?;
+            let added =
+                async { self.add_used(&mut used, &self.get(&format!("{MANIFESTS}/{id}")).await?).await };
+            match added.await {
+                Err(error @ RecoveryError::Damaged { .. }) => {
+                    let target = &self.location;
+                    return refuse(format!(
+                        "{error}; remove it with `holdall backup delete {target} --id {id}`"
+                    ));
+                }
+                added => added?,
+            }
         }
         self.files.delete(CHECKPOINT).await?;
         let archived = ArchivedBlobs::new(store, plan.includes_archived);

@@ -186,7 +186,8 @@ impl Repository {
         match self.get::<String>(OWNER).await {
             Ok(owner) if owner == deployment => Ok(()),
             Ok(_) => refuse(
-                "another deployment writes its backups there; use a new target, or --take-over if this one replaces it",
+                "another deployment writes its backups there; use a new target, or --take-over if this one replaces it. A take-over \
+                 restores nothing: if the data of that deployment is lost, run `holdall backup restore` first",
             ),
             Err(error @ RecoveryError::Damaged { .. }) => refuse(format!(
                 "{error}; if no other deployment writes there, run `holdall backup create --take-over`"

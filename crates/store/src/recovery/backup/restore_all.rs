@@ -110,7 +110,8 @@ impl Backups<'_> {
         match self.unfinished_restore().await? {
             Some(begun) if begun == id => Ok(true),
             Some(begun) => refuse(format!(
-                "the storage has a part of the backup {begun}; name that one with --id, or use new storage"
+                "the storage has a part of the backup {begun}; name that one with --id to continue. To restore another one, empty \
+                 the directories first, or the database and the part store"
             )),
             None if (RowWriter { store: self.store }).has_been_used().await? => refuse(
                 "a server has used this storage; restore into new directories, or into an empty database and part store. If nothing \

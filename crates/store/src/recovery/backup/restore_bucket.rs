@@ -72,6 +72,10 @@ use crate::sys::timer;
 /// Versions of one step. Each step reads the packs with their inline bodies once, and these are in another order.
 const STEP_VERSIONS: usize = if cfg!(test) { 40 } else { 20_000 };
 
+/// The remedies if a bucket cannot be restored whole.
+const AFTER_DAMAGE: &str = "select another backup with --id, or restore the whole backup to other storage with --skip-damaged, and \
+                            copy the objects from there";
+
 /// Versions whose content is in memory at the same time.
 const BATCH: usize = 128;
 
@@ -109,7 +113,9 @@ impl BlobSource for RestoredPart<'_> {
             Err(error)
                 if matches!(error, Error::Damaged { .. }) || !self.store.archive_queue().is_configured() =>
             {
-                refuse(format!("an archived part is neither in the backup nor in the archive: {error}"))
+                refuse(format!(
+                    "an archived part is neither in the backup nor in the archive: {error}; {AFTER_DAMAGE}"
+                ))
             }
             slice => Ok(slice?),
         }
@@ -138,7 +144,12 @@ impl BackupRows<'_> {
     /// Returns the row and the quota of a bucket.
     async fn bucket(&mut self, name: &str) -> Result<(records::Bucket, Quota), RecoveryError> {
         let row = self.get(&keys::bucket(name)).await?;
-        let row = row.ok_or_else(|| RecoveryError::Unknown(format!("the backup has no bucket {name:?}")))?;
+        let missing = || {
+            format!(
+                "the backup has no bucket {name:?}; --id selects an earlier one from `holdall backup list`"
+            )
+        };
+        let row = row.ok_or_else(|| RecoveryError::Unknown(missing()))?;
         let bucket = row.decode::<records::Bucket>()?.record;
         let usage = self.get(&keys::usage(bucket.id)).await?.map(|row| row.decode::<Usage>()).transpose()?;
         Ok((bucket, usage.map(|usage| usage.record.quota).unwrap_or_default()))
@@ -252,8 +263,11 @@ impl Backups<'_> {
             return Ok(self.remove_restored(task).await?);
         }
         let repository = Repository::open(&self.unseal(&target)?, &self.store.machine()).await?;
-        self.recording_damage(&repository, self.restore_next(&repository, &backup, &name, task, throttle))
-            .await
+        let step = self.restore_next(&repository, &backup, &name, task, throttle);
+        match self.recording_damage(&repository, step).await {
+            Err(error @ RecoveryError::Damaged { .. }) => refuse(format!("{error}; {AFTER_DAMAGE}")),
+            continues => continues,
+        }
     }
 
     /// Restores the next versions of the bucket `name` in a backup. Returns `false` at the end.

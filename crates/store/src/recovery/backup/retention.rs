@@ -41,7 +41,18 @@ pub(super) fn kept(plan: &BackupPlan, backups: &[BackupManifest]) -> HashSet<usi
     kept.extend(first_of_each(backups, u32::MAX, |backup| {
         (backup.omitted_parts() == 0).then(|| writer(backup))
     }));
+    kept.extend((0..backups.len()).filter(|at| is_unrelated(&backups[*at], newest)));
     kept
+}
+
+/// Returns whether a backup is from a deployment that the writer of `newest` was neither restored nor copied from. The backups of
+/// that writer replace nothing in it, and cannot repair the later ones of that deployment.
+fn is_unrelated(backup: &BackupManifest, newest: &BackupManifest) -> bool {
+    let (origin, own) = (&backup.origin, &newest.origin);
+    !origin.deployment.is_empty()
+        && origin.deployment != own.deployment
+        && origin.branch != own.branch
+        && backup.key_fingerprint != newest.key_fingerprint
 }
 
 /// Returns the position of the first backup of each group, for the first `count` groups.

@@ -47,3 +47,18 @@ fn the_last_complete_backup_of_each_deployment_stays() {
     backups[30..].iter_mut().for_each(|backup| backup.key_fingerprint = 1);
     assert_eq!(kept_with(Some(1), [0; 4], &backups), [0, 5, 10, 30]);
 }
+
+#[test]
+fn only_a_server_that_descends_from_a_deployment_lets_its_backups_expire() {
+    let after_take_over = |key_fingerprint, branch| {
+        let mut backups = backups()[..6].to_vec();
+        backups[..3].iter_mut().for_each(|new| {
+            (new.key_fingerprint, new.origin.branch, new.origin.deployment) =
+                (key_fingerprint, branch, "new".to_owned())
+        });
+        kept_with(Some(2), [0; 4], &backups)
+    };
+    assert_eq!(after_take_over(1, 1), [0, 1, 3, 4, 5], "an empty server");
+    assert_eq!(after_take_over(0, 1), [0, 1, 3], "restored from an earlier backup");
+    assert_eq!(after_take_over(1, 0), [0, 1, 3], "restored from the newest one, and its key was rotated");
+}
