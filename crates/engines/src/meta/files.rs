@@ -9,6 +9,8 @@ use std::path::Path;
 use std::path::PathBuf;
 
 use super::Error;
+use super::ReplicaPlace;
+use crate::base::VolumeId;
 use crate::sys::disk::Disk;
 use crate::sys::disk::NewFile;
 use crate::sys::disk::PoolLedger;
@@ -42,6 +44,12 @@ pub(super) fn identity(disk: &dyn Disk, replica: &Path) -> io::Result<Option<Vec
         Err(error) if is_absent(&error) => Ok(None),
         read => read.map(|file| Some(volume_id(&file).unwrap_or(file))),
     }
+}
+
+/// Returns the [`identity`] that the volume of a new learner must have, if it is named after one. Its disk can be changed before it
+/// opens, and it would be built on any other.
+pub(super) fn expected_identity(place: &ReplicaPlace, is_voter: bool) -> Option<Vec<u8>> {
+    (!is_voter && place.name.parse::<VolumeId>().is_ok()).then(|| place.name.as_str().into())
 }
 
 fn volume_id(identity_file: &[u8]) -> Option<Vec<u8>> {

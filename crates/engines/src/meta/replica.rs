@@ -166,7 +166,7 @@ pub(super) struct ReplicaWorker {
     closing: Option<Arc<Database>>,
     /// `true` if there was a database. An empty one must never replace it unnoticed.
     existed: bool,
-    /// Identity of the volume when it was first read.
+    /// Identity of the volume: the expected one, or else the first that was read.
     identity: Option<Vec<u8>>,
     last_maintenance: Instant,
     /// `true` if the disk space for starts on a full disk is reserved.
@@ -184,6 +184,7 @@ impl ReplicaWorker {
         let name = format!("meta-{}", replica.slot);
         let write = setup.write_options();
         let worker = Self {
+            identity: files::expected_identity(&replica.place, replica.voter.load(Ordering::Relaxed)),
             replica,
             set,
             setup,
@@ -196,7 +197,6 @@ impl ReplicaWorker {
             attempts: 0,
             closing: None,
             existed: false,
-            identity: None,
             last_maintenance: timer::now(),
             has_reserve: true,
             upkeep: FileUpkeep::default(),

@@ -243,7 +243,11 @@ impl RebalanceJob {
             let path = volume.path.display();
             let (action, advice) = match hindrance {
                 Some(DrainHindrance::Undeletable) => {
-                    ("deleted", "check its permissions and whether it is read-only")
+                    (
+                        "deleted",
+                        "check its permissions and whether it is read-only. If it stays so, run `holdall volume remove --force`, and \
+                         keep the disk until a scrub has finished",
+                    )
                 }
                 _ => (
                     "moved",

@@ -231,8 +231,8 @@ impl Membership {
         match was_voter {
             true => self.commit_without_voter(last_revision, slots, roster, volume)?,
             false => {
-                self.detach_learner(volume)?;
                 self.commit(last_revision, slots, roster)?;
+                self.detach_learner(volume)?;
             }
         }
         self.presence.lock().remove(volume);

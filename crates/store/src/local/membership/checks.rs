@@ -69,6 +69,10 @@ impl Membership {
                             member.path.display()
                         )
                     }
+                    Some(_) if members.slots().iter().any(|slot| slot.path() == path) => format!(
+                        "it is the removed volume {id}, and another volume belongs at this path. Mount it at a free path, where \
+                         `holdall volume add` brings it back with its files"
+                    ),
                     Some(_) => format!(
                         "it is the removed volume {id}; `holdall volume add` brings it back with its files"
                     ),

@@ -38,8 +38,8 @@ pub enum MembershipError {
     Active(VolumeId),
     /// The volume does not answer, so it is unknown which copies it has.
     #[error(
-        "{0} does not answer, and it may have the only copy of some data; mount it, or remove it with \
-         force, which loses data that has no other copy"
+        "{0} does not answer or is read-only, and it may have the only copy of some data; mount it writable, or remove it \
+         with force, which loses data that has no other copy"
     )]
     Silent(VolumeId),
     /// The volume answers and is not drained, so it cannot be removed by force.

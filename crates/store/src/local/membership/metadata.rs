@@ -72,7 +72,20 @@ impl Membership {
         members: &VolumeMap,
         replicas: &[ReplicaStatus],
     ) -> Result<bool, MembershipError> {
-        let Some(candidate) = self.next_voter(members, replicas) else { return Ok(false) };
+        let candidate = self.next_voter(members, replicas);
+        // The learner of a volume that is absent or has failed would go on trying to write there.
+        let is_wanted = |name: &str| {
+            members
+                .roster()
+                .voters()
+                .map(|it| it.volume)
+                .chain(candidate)
+                .any(|volume| volume.to_string() == name)
+        };
+        for unwanted in replicas.iter().filter(|replica| !replica.voter && !is_wanted(&replica.name)) {
+            self.meta.detach(&unwanted.name)?;
+        }
+        let Some(candidate) = candidate else { return Ok(false) };
         let name = candidate.to_string();
         let Some(replica) = replicas.iter().find(|replica| replica.name == name) else {
             let Some(slot) = members.slot(candidate) else { return Ok(false) };

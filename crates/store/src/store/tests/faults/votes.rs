@@ -128,6 +128,28 @@ async fn a_volume_that_is_lost_before_it_votes_leaves_its_path_to_the_next_one()
 }
 
 #[tokio::test]
+async fn no_replica_is_built_on_a_disk_that_has_just_taken_the_place_of_a_volume() {
+    let ward = Ward::new(3, 3).await;
+    ward.tend(2).await;
+    let (volumes, voters) = (ward.fixture.store.volumes(), ward.votes().1);
+    let swapped = &ward.fixture.volumes[(0..3).find(|number| !voters.contains(number)).unwrap()];
+    std::fs::remove_dir_all(swapped.root()).and_then(|()| std::fs::create_dir(swapped.root())).unwrap();
+    volumes.adjust_metadata_replicas().await.unwrap();
+    let begun = timer::now();
+    let has_failed = |it: &crate::meta::ReplicaStatus| matches!(it.role, crate::meta::Role::Failed { .. });
+    while !ward.fixture.meta.replicas().iter().any(has_failed) {
+        assert!(timer::since(begun) < Duration::from_secs(20), "{:?}", ward.fixture.meta.replicas());
+        timer::sleep(Duration::from_millis(20)).await;
+    }
+    volumes.check_now().await.unwrap();
+    volumes.adjust_metadata_replicas().await.unwrap();
+    assert_eq!(
+        (ward.fixture.meta.replicas().len(), std::fs::read_dir(swapped.root()).unwrap().count()),
+        (2, 0)
+    );
+}
+
+#[tokio::test]
 async fn removing_voters_changes_roster_and_commits_in_a_safe_order() {
     let ward = Ward::new(3, 1).await;
     ward.tend(3).await;
