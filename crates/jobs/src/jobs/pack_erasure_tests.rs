@@ -62,22 +62,28 @@ async fn obstacle_of(job: &mut PackJob) -> Option<String> {
 
 #[tokio::test]
 async fn the_status_reports_erased_content_until_its_lost_pack_is_gone() {
-    let store = PackedStore::filled_with_trash().await;
-    let (files, mut job) = (store.fixture.part_files(), PackJob::new(store.store()));
-    [0, 4, 5].iter().for_each(|index| flip(&files[*index].2, 7));
-    let lost = store.unreadable(0..COUNT).await[0];
-    store.repair().await;
-    let erased = (lost + 1) % COUNT;
-    store.erase(erased).await;
-    let obstacle = obstacle_of(&mut job).await.unwrap();
-    assert!(
-        obstacle.starts_with("erased content stays in 1 pack") && store.has_content_of(erased),
-        "{obstacle}"
-    );
-    store.erase(lost).await;
-    assert_eq!(obstacle_of(&mut job).await, None);
-    store.fixture.reclaim_all().await;
-    assert!(!store.has_content_of(erased));
+    for has_moved in [false, true] {
+        let store = PackedStore::filled_with_trash().await;
+        let (files, mut job) = (store.fixture.part_files(), PackJob::new(store.store()));
+        [0, 4, 5].iter().for_each(|index| flip(&files[*index].2, 7));
+        let lost = store.unreadable(0..COUNT).await[0];
+        store.repair().await;
+        if has_moved {
+            assert_eq!(obstacle_of(&mut job).await, None);
+        }
+        let erased = (lost + 1) % COUNT;
+        store.erase(erased).await;
+        let obstacle = obstacle_of(&mut job).await.unwrap();
+        store.fixture.reclaim_all().await;
+        assert!(
+            obstacle.starts_with("erased content may remain in 1 pack") && store.has_content_of(erased),
+            "{obstacle}"
+        );
+        store.erase(lost).await;
+        assert_eq!(obstacle_of(&mut job).await, None);
+        store.fixture.reclaim_all().await;
+        assert!(!store.has_content_of(erased));
+    }
 }
 
 #[tokio::test]
@@ -149,9 +155,11 @@ async fn a_quarantined_copy_that_cannot_be_deleted_keeps_only_its_own_reclaim_ro
         assert!(store.fixture.delete(&store.bucket, key).await);
     }
     let maintenance = store.fixture.store.maintenance();
-    let outcomes = maintenance.reclaim_many(&maintenance.reclaim_queue(None, 9).await.unwrap()).await;
-    let errors = Vec::from_iter(outcomes.iter().filter_map(|it| Some(it.as_ref().err()?.to_string())));
-    assert!(errors.len() == 1 && errors[0].contains("from quarantine"), "{errors:?}");
+    for _ in 0..20 {
+        let outcomes = maintenance.reclaim_many(&maintenance.reclaim_queue(None, 9).await.unwrap()).await;
+        let errors = Vec::from_iter(outcomes.iter().filter_map(|it| Some(it.as_ref().err()?.to_string())));
+        assert!(errors.len() == 1 && errors[0].contains("from quarantine"), "{errors:?}");
+    }
     let waiting = maintenance.reclaim_queue(None, 9).await.unwrap();
     assert_eq!(Vec::from_iter(waiting.iter().map(|(_, row)| row.record.blob)), [name.blob]);
     assert!(store.blobs().is_empty(), "the space is free all the same");

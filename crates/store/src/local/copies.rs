@@ -165,12 +165,12 @@ impl VolumeSlot {
         .await
     }
 
-    /// Deletes the copies of these blobs in quarantine.
+    /// Deletes the copies of these blobs in quarantine. An error does not count against the volume, which would then be skipped.
     pub(crate) async fn remove_quarantined(
         self: &Arc<Self>,
         blobs: Vec<BlobId>,
     ) -> Result<(), VolumeFailure> {
-        self.call(move |volume| volume.remove_quarantined(&blobs)).await
+        self.call(move |volume| Ok(volume.remove_quarantined(&blobs))).await?.map_err(VolumeFailure::Volume)
     }
 
     /// Returns the number of copies in quarantine.

@@ -42,6 +42,11 @@ impl Trash<'_> {
         Ok(self.store.metadata.get_all::<ErasedAt>(keys).await?.iter().any(Option::is_some))
     }
 
+    /// Returns whether an operator has erased any blob whose row has not expired.
+    pub(in crate::store) async fn has_erasures(self) -> Result<bool, Error> {
+        Ok(!self.store.metadata.scan::<ErasedAt>(SystemRow::ErasedBlob.row(), None, 1).await?.is_empty())
+    }
+
     /// Deletes the expired rows among a page of erased blobs. Returns the row after which the next call continues.
     pub async fn expire_erasures(self, after: Option<RowKey>) -> Result<Option<RowKey>, Error> {
         let rows = self.store.metadata.scan::<ErasedAt>(SystemRow::ErasedBlob.row(), after, PAGE).await?;

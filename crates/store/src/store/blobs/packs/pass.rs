@@ -9,6 +9,7 @@ use super::plan::PackPolicy;
 use super::plan::pack_bytes_max;
 use crate::base::BlobId;
 use crate::meta::RowKey;
+use crate::meta::Stored;
 use crate::meta::keys;
 use crate::meta::keys::SystemRow;
 use crate::meta::keys::packs;
@@ -39,7 +40,7 @@ pub struct PackReport {
     pub has_skipped: bool,
     /// Sources with content that could not be read.
     pub unreadable: Vec<BlobId>,
-    /// Packs that still have content which an operator has erased.
+    /// Packs that may still have content which an operator has erased.
     pub with_erased: Vec<BlobId>,
     /// The last reason why a pack could not be written.
     pub error: Option<Error>,
@@ -93,6 +94,20 @@ impl BlobMaintenance<'_> {
     #[doc(hidden)]
     pub fn pack_backlog(self) -> PackBacklog {
         *self.store.inspection.pack_backlog.read()
+    }
+
+    /// Returns whether a pack may have erased content. No row lists the members that have left a lost pack, so any erasure counts
+    /// for that. This is recorded, because the pack can outlast the rows of the erasure.
+    async fn may_keep_erased(self, id: BlobId, row: &Stored<Pack>) -> Result<bool, Error> {
+        let pack = row.record;
+        if pack.has_erased || pack.state != PackState::Damaged || pack.garbage_bytes() == 0 {
+            return Ok(pack.has_erased);
+        }
+        let has_erased = self.store.trash().has_erasures().await?;
+        if has_erased {
+            self.store.replace_row(packs::pack(id), Some(row.revision), &Pack { has_erased, ..pack }).await?;
+        }
+        Ok(has_erased)
     }
 
     /// Returns those of the packs that still have a row.
@@ -160,9 +175,8 @@ impl PackPass {
         let mut rows = blobs.store.metadata.scan::<Pack>(SystemRow::Pack.row(), after, PAGE).await?;
         let mut empty = Vec::new();
         self.policy.doubts_clock = blobs.store.holds().doubts_clock().await?;
-        for (id, pack) in
-            rows.iter().filter_map(|(key, row)| Some((keys::blob_of_system_row(key)?, &row.record)))
-        {
+        for (id, row) in rows.iter().filter_map(|(key, row)| Some((keys::blob_of_system_row(key)?, row))) {
+            let pack = &row.record;
             let waits = self.policy.merges && pack.state == PackState::Batch;
             let waiting_blobs = if waits { pack.live_members.into() } else { 0 };
             let work = PackBacklog { waiting_blobs, garbage_bytes: pack.garbage_bytes() };
@@ -170,7 +184,7 @@ impl PackPass {
             if self.policy.protects(pack) {
                 continue;
             }
-            self.report.with_erased.extend(pack.has_erased.then_some(id));
+            self.report.with_erased.extend(blobs.may_keep_erased(id, row).await?.then_some(id));
             // After a crash, the count can include uploads that were never committed, and members that have moved.
             let candidate = self.policy.of_pack(id, pack);
             let may_be_empty = candidate.is_some() || pack.garbage_since.is_some();
