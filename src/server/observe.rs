@@ -20,6 +20,7 @@ use holdall_core::sys::disk::is_on_pool;
 use holdall_core::sys::disk::is_on_root;
 use holdall_core::sys::disk::minio_data_around;
 use holdall_core::sys::disk::resolve_links;
+use holdall_core::sys::disk::unmounted_disk;
 use holdall_engines::meta::is_blank_replica;
 use holdall_engines::volume::Roster;
 use holdall_engines::volume::Volume;
@@ -52,7 +53,7 @@ fn check_unused(
     ObservedDirectory { path, state, .. }: &ObservedDirectory,
     remembered: &[RememberedVolume],
 ) -> Result<(), Error> {
-    if let Some(problem) = Volume::pool_problem(disk.as_ref(), path) {
+    if let Some(problem) = Volume::pool_problem(disk.as_ref(), path).or_else(|| unmounted_disk(path)) {
         return Err(Error::Other(format!("{}: {problem}. Nothing was written", path.display())));
     }
     let known = remembered.iter().find(|volume| volume.path == *path);

@@ -6,6 +6,7 @@
 
 mod content;
 mod file_system;
+mod fstab;
 mod lock;
 mod log_file;
 mod medium;
@@ -32,6 +33,7 @@ pub use file_system::check_writable;
 pub use file_system::is_in_memory;
 pub use file_system::is_mount_point;
 pub use file_system::mode_of;
+pub use fstab::unmounted_disk;
 pub use lock::FileLock;
 pub use log_file::LogFile;
 pub use medium::FileSystemId;

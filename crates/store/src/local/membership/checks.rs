@@ -11,6 +11,7 @@ use crate::local::VolumeMap;
 use crate::meta::Role;
 use crate::sys::disk::danger_inside;
 use crate::sys::disk::minio_data_around;
+use crate::sys::disk::unmounted_disk;
 use crate::sys::machine;
 use crate::volume::Roster;
 use crate::volume::Volume;
@@ -51,7 +52,8 @@ impl Membership {
         if let Some(minio) = minio_data_around(path) {
             return Err(refused(format!("it {}", danger_inside(&minio))));
         }
-        if let Some(problem) = Volume::pool_problem(self.disk.as_ref(), path) {
+        if let Some(problem) = Volume::pool_problem(self.disk.as_ref(), path).or_else(|| unmounted_disk(path))
+        {
             return Err(refused(problem));
         }
         let names = match self.disk.list(path) {
