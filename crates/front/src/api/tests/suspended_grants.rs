@@ -241,6 +241,31 @@ async fn a_folder_that_has_returned_takes_its_own_deleted_files_but_no_others() 
 }
 
 #[actix_rt::test]
+async fn a_folder_that_has_returned_takes_no_file_of_a_namesake_that_was_deleted_whole() {
+    let server = Server::new();
+    let shared = Shared::new(&server).await.at("d/").await;
+    let before = moment(&server).await;
+    shared.task("delete", "d/").await;
+    shared.ada.s3("PUT", (&shared.ada.home, "d/"), "").await;
+    shared.ada.put(&["d/private"]).await;
+    shared.task("delete", "d/").await;
+    shared.ada.restore_to(before).await.unwrap();
+    let shared = shared.at("d/").await;
+    assert_eq!(shared.ada.try_call("POST", "restore", json!({ "keys": ["d/private"] })).await.0, 400);
+}
+
+#[actix_rt::test]
+async fn a_folder_gets_its_grants_back_although_a_namesake_has_had_a_file_of_the_same_name() {
+    let server = Server::new();
+    let shared = Shared::new(&server).await.at("d/").await;
+    shared.task("delete", "d/").await;
+    shared.ada.put(&["d/other"]).await;
+    assert_eq!(shared.ada.rename("d/", "second").await.0, 200);
+    shared.task("restore", "d/").await;
+    assert_eq!(shared.works().await, [true; 2]);
+}
+
+#[actix_rt::test]
 async fn the_grants_on_what_a_restore_removes_or_undoes_end() {
     for (is_deleted_first, has_versioning) in in_both_modes([false, true]) {
         let server = Server::new();

@@ -58,8 +58,10 @@ impl KeyHistory {
     /// if the file is newer than that deletion, or if more than saves have followed the restore.
     fn return_with(&self, folder: TrashId) -> Option<&TrashEntry> {
         let index = self.entries.iter().position(|it| it.name.id > folder && it.is_restore())?;
-        let is_newer = is_newer_than(folder, self.content_after(index)?, &self.entries[..index]);
-        self.undone_by(index).filter(|_| !is_newer)
+        let removal = self.undone_by(index)?;
+        // The entries between the two are of other files.
+        let own = self.entries.partition_point(|it| it.name.id <= removal.name.id);
+        (!is_newer_than(folder, &removal.version.record, &self.entries[..own])).then_some(removal)
     }
 }
 
@@ -163,16 +165,23 @@ impl Trash<'_> {
         }
         // While the marker was in the trash, other files could come and go under its name.
         let entries = self.last_entries(bucket, folder).await?;
+        let marker = self.store.objects().read_row(keys::current(bucket, folder)).await?;
         for TrashEntry { name, version } in files {
             let before =
                 entries.iter().rfind(|it| it.name.id < name.id && it.name.id.kind != TrashKind::Purged);
-            if let Some(deletion) = before.filter(|it| it.name.id.kind == TrashKind::Deleted)
-                && entries.iter().any(|it| it.name.id > name.id && it.is_restore())
-                && is_newer_than(
-                    deletion.name.id,
-                    &version.record,
-                    &self.last_entries(bucket, &name.key).await?,
-                )
+            let has_left =
+                |it: &&TrashEntry| matches!(it.name.id.kind, TrashKind::Deleted | TrashKind::Renamed);
+            let Some(departure) = before.filter(has_left) else { continue };
+            // A folder loses its marker before its files. A restore can then bring back the marker of an earlier one.
+            let is_other =
+                marker.as_ref().is_some_and(|it| !is_same_write(&it.record, &departure.version.record));
+            if entries.iter().any(|it| it.name.id > name.id && it.is_restore())
+                && (is_other
+                    || is_newer_than(
+                        departure.name.id,
+                        &version.record,
+                        &self.last_entries(bucket, &name.key).await?,
+                    ))
             {
                 return Ok(true);
             }
