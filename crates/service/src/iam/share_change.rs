@@ -158,13 +158,19 @@ impl IamService {
     }
 
     /// Ends the access of a recipient to a file or folder: deletes this share, and all other shares and offers that a rename over the
-    /// file has brought to that recipient. An offer takes only offers with it. The deletion has been authorized.
-    pub(crate) async fn revoke_share(&self, place: (BucketId, &str), id: &str) -> Result<(), Error> {
+    /// file has brought to that recipient. A recipient who declines an offer keeps its shares. The deletion has been authorized.
+    pub(crate) async fn revoke_share(
+        &self,
+        place: (BucketId, &str),
+        id: &str,
+        is_recipient: bool,
+    ) -> Result<(), Error> {
         let recipient = |id: &str| id.rsplit_once('/').map(|(recipient, _)| recipient.to_owned());
         let is_duplicate = |named: &str, other: &str| {
-            [named, &share_offer::offer_id(named)]
+            let accepted = if is_recipient { named.to_owned() } else { share_offer::public_id(named) };
+            [&accepted, &share_offer::offer_id(&share_offer::public_id(named))]
                 .into_iter()
-                .any(|named| recipient(named) == recipient(other))
+                .any(|id| recipient(id) == recipient(other))
         };
         self.delete_shares(place, id, is_duplicate).await
     }

@@ -339,16 +339,21 @@ async fn a_handover_to_its_owner_does_not_resume_a_link() {
 }
 
 #[actix_rt::test]
-async fn declining_a_second_offer_of_a_file_keeps_the_accepted_one() {
-    let server = Server::new();
-    let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
-    ada.put(&["plan", "memo"]).await;
-    bob.call("PUT", "offers", json!({ "asks_first": true })).await;
-    let offers = [ada.give("plan", "bob").await, ada.give("memo", "bob").await];
-    ada.rename_over("memo", "plan").await;
-    bob.call("POST", "offers", json!({ "id": offers[0]["id"] })).await;
-    bob.call("DELETE", "shares", json!({ "bucket": ada.home, "key": "plan", "id": offers[1]["id"] })).await;
-    assert_eq!(bob.s3("GET", (&ada.home, "plan"), "").await.0, 200);
+async fn the_second_offer_of_a_file_ends_the_accepted_one_only_if_its_sender_revokes_it() {
+    for is_declined in [true, false] {
+        let server = Server::new();
+        let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+        ada.put(&["plan", "memo"]).await;
+        bob.call("PUT", "offers", json!({ "asks_first": true })).await;
+        let offers = [ada.give("plan", "bob").await, ada.give("memo", "bob").await];
+        ada.rename_over("memo", "plan").await;
+        bob.call("POST", "offers", json!({ "id": offers[0]["id"] })).await;
+        let (person, status) = if is_declined { (&bob, 200) } else { (&ada, 403) };
+        person
+            .call("DELETE", "shares", json!({ "bucket": ada.home, "key": "plan", "id": offers[1]["id"] }))
+            .await;
+        assert_eq!(bob.s3("GET", (&ada.home, "plan"), "").await.0, status);
+    }
 }
 
 #[actix_rt::test]
@@ -375,7 +380,12 @@ async fn an_heir_controls_each_share_that_a_handover_keeps() {
     server.hand_over("ada", "eve").await;
     let lowered =
         json!({ "bucket": ada.home, "key": "d/", "name": "staff", "is_group": true, "access": "read" });
-    eve.call("PUT", "shares", lowered).await;
+    eve.call("PUT", "shares", lowered.clone()).await;
+    for (right, raised) in [("access", json!("change")), ("may_publish", json!(true))] {
+        let mut share = lowered.clone();
+        share[right] = raised;
+        assert_eq!(eve.try_call("PUT", "shares", share).await.0, 404, "{right}");
+    }
     let status = async |method, key| bob.s3(method, (&ada.home, key), "").await.0;
     assert_eq!((status("GET", "d/e/plan").await, status("PUT", "d/e/plan").await), (200, 403));
     assert_eq!(status("GET", "other/memo").await, 403, "Bob accepts no shares from Eve");

@@ -205,7 +205,7 @@ impl FileLayer<'_> {
         if owner.is_some() {
             self.check_shareable(&bucket, key, access).await?;
             if is_group {
-                self.require_known_group(&bucket, key, &name).await?;
+                self.require_known_group((&bucket, key), &name, access, may_publish).await?;
             }
             lineage = self.service.iam().share_lineage(self.context);
         } else if !self.is_named_team_manager(&bucket.name) {
@@ -232,8 +232,14 @@ impl FileLayer<'_> {
         Ok(id)
     }
 
-    /// Refuses a group unless the caller is in it, or a share of this file or folder with it gives access: its owner can always lower that.
-    async fn require_known_group(&self, bucket: &OpenBucket, key: &str, name: &str) -> Result<(), Error> {
+    /// Refuses a group unless the caller is in it, or its share of this file or folder gives these rights already.
+    async fn require_known_group(
+        &self,
+        (bucket, key): (&OpenBucket, &str),
+        name: &str,
+        access: ShareAccess,
+        may_publish: Option<bool>,
+    ) -> Result<(), Error> {
         let iam = self.service.iam();
         let mut is_known =
             iam.groups_of(self.caller).await?.iter().any(|group| group.name.eq_ignore_ascii_case(name));
@@ -241,6 +247,8 @@ impl FileLayer<'_> {
             is_known = is_known
                 || share.is_group
                     && share.recipient.eq_ignore_ascii_case(name)
+                    && (share.may_change || access != ShareAccess::Change)
+                    && (share.allows_links() || may_publish != Some(true))
                     && iam.is_share_in_force(self.caller.account, &share).await?;
         }
         if is_known {
@@ -300,7 +308,7 @@ impl FileLayer<'_> {
         if key.is_empty() && bucket.files.team.is_none() {
             return Err(invalid("The owner of a home changes only by a handover."));
         }
-        self.service.iam().revoke_share((bucket.id(), key), id).await?;
+        self.service.iam().revoke_share((bucket.id(), key), id, is_recipient).await?;
         self.context.entry(DELETE_SHARE, &format!("arn:aws:s3:::{}/{key} {id}", bucket.name)).changed();
         Ok(())
     }
