@@ -137,6 +137,30 @@ async fn a_drain_has_failed_while_its_files_cannot_be_deleted() {
     assert_eq!(rebalance.run().await, None);
 }
 
+#[tokio::test]
+async fn a_volume_that_refuses_deletions_counts_as_copied_only_if_all_its_blobs_are() {
+    let Some(_clock) = TestClock::take() else { return };
+    let fixture = Fixture::new(3, 2);
+    let bucket = fixture.bucket("bucket").await;
+    for number in 0..2 {
+        fixture.put(&bucket, &number.to_string(), &body(number, LARGE)).await;
+    }
+    // Four copies on three volumes: one has both blobs.
+    let drained = (0..3).find(|number| fixture.files_of(*number).len() == 2).unwrap();
+    fixture.store.volumes().drain(fixture.volumes[drained].id(), false).await.unwrap();
+    let mut rebalance = Observed::new(RebalanceJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock)));
+    refuse_removals(true);
+    let lock = fixture.lock_blob(fixture.part_files()[0].1.blob);
+    let obstacle = rebalance.run().await.unwrap();
+    assert!(obstacle.contains("cannot be deleted") && !obstacle.contains("--force"), "{obstacle}");
+    drop(lock);
+    for _ in 0..2 {
+        rebalance.1.command(Command::Start);
+        rebalance.run().await;
+    }
+    assert!(rebalance.run().await.unwrap().contains("All its data is copied"));
+}
+
 #[test]
 #[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn the_reclaim_has_failed_until_the_part_store_accepts_deletions() {

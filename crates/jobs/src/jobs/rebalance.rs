@@ -75,13 +75,15 @@ pub struct RebalanceJob {
     fruitless_passes: u32,
 }
 
-/// A reason why files stay on a volume that is drained.
+/// A reason why files stay on a volume that is drained. A pass reports the greatest one that it has met.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum DrainHindrance {
-    /// A blob cannot be read, or its home volumes refuse it.
-    Unmovable,
     /// A blob is complete on its home volumes, and none of its other files was deleted.
     Undeletable,
+    /// The same, but another blob was locked or waits for its repair, so the volume may still be needed.
+    PerhapsNeeded,
+    /// A blob cannot be read, or its home volumes refuse it.
+    Unmovable,
 }
 
 enum Phase {
@@ -98,6 +100,7 @@ enum Phase {
         unmoved: u64,
         /// The worst reason why a blob was not moved.
         hindrance: Option<DrainHindrance>,
+        has_locked: bool,
     },
 }
 
@@ -230,6 +233,7 @@ impl RebalanceJob {
             moved: 0,
             unmoved: 0,
             hindrance: None,
+            has_locked: false,
         };
         Ok(Step::Busy)
     }
@@ -242,13 +246,12 @@ impl RebalanceJob {
         control.set_obstacle(drained.filter(|_| self.fruitless_passes > 1).map(|volume| {
             let path = volume.path.display();
             let (action, advice) = match hindrance {
-                Some(DrainHindrance::Undeletable) => {
-                    (
-                        "deleted",
-                        "check its permissions and whether it is read-only. If it stays so, run `holdall volume remove --force`, and \
-                         keep the disk until a scrub has finished",
-                    )
-                }
+                Some(DrainHindrance::Undeletable) => (
+                    "deleted",
+                    "check its permissions and whether it is read-only. All its data is copied, so you can run `holdall volume remove \
+                     --force`; keep the disk until a scrub has finished",
+                ),
+                Some(DrainHindrance::PerhapsNeeded) => ("deleted", "check its permissions and whether it is read-only"),
                 _ => (
                     "moved",
                     "check that the server's user can read them, and that the other volumes can be written. If they belong to lost \
@@ -260,13 +263,17 @@ impl RebalanceJob {
     }
 
     async fn move_batch(&mut self, control: &JobControl) -> Result<Step, Error> {
-        let Phase::Moving { census, shard, waiting, moved, unmoved, hindrance } = &mut self.phase else {
+        let Phase::Moving { census, shard, waiting, moved, unmoved, hindrance, has_locked } = &mut self.phase
+        else {
             return Ok(Step::Idle);
         };
         if waiting.is_empty() {
             if *shard == SHARDS {
                 self.has_unmoved = *unmoved > 0;
-                let (moved, unmoved, hindrance) = (*moved, *unmoved, *hindrance);
+                let (moved, unmoved, mut hindrance) = (*moved, *unmoved, *hindrance);
+                if *has_locked || !self.store.maintenance().repairs(None, 1).await?.is_empty() {
+                    hindrance = hindrance.map(|hindrance| hindrance.max(DrainHindrance::PerhapsNeeded));
+                }
                 tracing::info!(
                     moved,
                     left = unmoved,
@@ -310,11 +317,11 @@ impl RebalanceJob {
                 RepairOutcome::Healthy if repaired.copies + repaired.removed + repaired.quarantined > 0 => {
                     *moved += 1
                 }
-                RepairOutcome::Locked => *unmoved += 1,
+                RepairOutcome::Locked => (*unmoved, *has_locked) = (*unmoved + 1, true),
                 RepairOutcome::Healthy => {
-                    (*unmoved, *hindrance) = (*unmoved + 1, Some(DrainHindrance::Undeletable))
+                    (*unmoved, *hindrance) = (*unmoved + 1, Some(DrainHindrance::Undeletable).max(*hindrance))
                 }
-                _ => (*unmoved, *hindrance) = (*unmoved + 1, Some(DrainHindrance::Unmovable).max(*hindrance)),
+                _ => (*unmoved, *hindrance) = (*unmoved + 1, Some(DrainHindrance::Unmovable)),
             }
         }
         waiting.truncate(waiting.len() - batch.len());
