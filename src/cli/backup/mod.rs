@@ -423,8 +423,8 @@ fn restore_all(target: &BackupTarget, options: &RemoteArgs, args: &BackupRestore
     let (backup, mut text) = (BackupDocument::from(restored.summary), Lines::default());
     text.push(format_args!("Restored the backup {} of {}: {}.", backup.id, backup.time, contents(&backup)));
     restored.notes.iter().cloned().chain(archive_note(&backup)).for_each(|note| text.push(note));
-    if backup.buckets == 0 && args.id.is_none() {
-        text.push("Warning: the newest backup is empty. `holdall backup list` shows earlier ones; empty the storage again, and select one with --id.");
+    if backup.objects == 0 && args.id.is_none() {
+        text.push("Warning: the newest backup has no objects. `holdall backup list` shows earlier ones; empty the storage again, and select one with --id.");
     }
     text.push("The restored server has no backup schedule and no standby. Start it with `holdall serve`, and the same storage settings.");
     options.print(&serde_json::json!({ "backup": backup, "notes": restored.notes }), text)?;

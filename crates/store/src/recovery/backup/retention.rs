@@ -51,7 +51,6 @@ fn is_unrelated(backup: &BackupManifest, newest: &BackupManifest) -> bool {
     let (origin, own) = (&backup.origin, &newest.origin);
     !origin.deployment.is_empty()
         && origin.deployment != own.deployment
-        && origin.branch != own.branch
         && backup.key_fingerprint != newest.key_fingerprint
 }
 

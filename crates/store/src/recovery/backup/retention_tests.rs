@@ -60,5 +60,9 @@ fn only_a_server_that_descends_from_a_deployment_lets_its_backups_expire() {
     };
     assert_eq!(after_take_over(1, 1), [0, 1, 3, 4, 5], "an empty server");
     assert_eq!(after_take_over(0, 1), [0, 1, 3], "restored from an earlier backup");
-    assert_eq!(after_take_over(1, 0), [0, 1, 3], "restored from the newest one, and its key was rotated");
+    assert_eq!(
+        after_take_over(1, 0),
+        [0, 1, 3, 4, 5],
+        "an empty server whose first backup there was deleted"
+    );
 }
