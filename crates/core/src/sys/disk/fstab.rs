@@ -17,16 +17,24 @@ pub fn unmounted_disk(path: &Path) -> Option<String> {
 
 fn bare_mount_point(fstab: &str, path: &Path) -> Option<PathBuf> {
     let real = |path: &Path| resolve_links(path).unwrap_or_else(|| path.to_owned());
-    let (path, entries) = (real(path), fstab.lines().filter(|line| !line.trim_start().starts_with('#')));
+    let entries = fstab.lines().filter(|line| !line.trim_start().starts_with('#'));
     let points =
         entries.filter_map(|line| Some(PathBuf::from(line.split_whitespace().nth(1)?.replace("\\040", " "))));
-    // A directory with other content is in use as it is, as in a container that was made from the image of a machine.
+    let (given, path) = (path, real(path));
+    // The disk of another mount point may hang, so only the links above that are resolved.
+    let above_path = |point: PathBuf| match given.starts_with(&point) {
+        true => Some(real(&point)),
+        false => Some(real(point.parent()?).join(point.file_name()?)).filter(|point| path.starts_with(point)),
+    };
+    // A directory with files is in use as it is, as in a container that was made from the image of a machine.
     let is_unused = |point: &Path| {
-        std::fs::read_dir(point).into_iter().flatten().flatten().all(|entry| path.starts_with(entry.path()))
+        let is_empty =
+            |entry: &Path| std::fs::read_dir(entry).is_ok_and(|mut inside| inside.next().is_none());
+        let mut entries = std::fs::read_dir(point).into_iter().flatten().flatten().map(|entry| entry.path());
+        entries.all(|entry| path.starts_with(&entry) || is_empty(&entry))
     };
     let is_bare = |point: &PathBuf| !(point.exists() && is_mount_point(point)) && is_unused(point);
-    // A disk that is no part of the path may hang, so it is not touched.
-    points.filter(|point| point.is_absolute() && path.starts_with(point)).find(is_bare)
+    points.filter(|point| point.is_absolute()).filter_map(above_path).find(is_bare)
 }
 
 #[cfg(test)]
