@@ -18,6 +18,9 @@ use crate::meta::keys::SystemRow;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 
+/// References whose parts can identify a part store that has lost its object `deployment`. It may have lost many of them too.
+const SAMPLED_REFERENCES: usize = 256;
+
 const OTHER_DEPLOYMENT: &str = "the database and the part store belong to different deployments";
 
 const EMPTY_DATABASE: &str =
@@ -153,9 +156,7 @@ impl<'a> SharedEngineCalls<'a> {
             (Some(_), Some(_)) => {}
             (Some(_), None) => {
                 // Without its mark, only a part shows that this is the part store of the deployment.
-                if let Some(blob) = self.first_reference().await?
-                    && parts.open(blob).await?.is_none()
-                {
+                if self.lacks_sampled_parts().await? {
                     return Err(Error::unavailable(
                         "the part store lacks the parts of this database: is this the right part store?",
                     ));
@@ -238,8 +239,17 @@ impl<'a> SharedEngineCalls<'a> {
         Ok(row.map(|row| deployment_of(&row.record.position).to_vec()))
     }
 
-    async fn first_reference(self) -> Result<Option<crate::base::BlobId>, Error> {
-        let rows = self.store.metadata.scan::<Empty>(keys::all(ColumnFamily::BlobRef), None, 1).await?;
-        Ok(rows.first().and_then(|(key, _)| keys::blob_of_reference(key)))
+    /// Returns whether there are references, and the part store has none of the first ones. Ids are random, and so is this sample.
+    async fn lacks_sampled_parts(self) -> Result<bool, Error> {
+        let Some((_, parts)) = self.shared_engines() else { return Ok(false) };
+        let blobs = self.store.maintenance().referenced_blob_page(None, SAMPLED_REFERENCES).await?;
+        for blob in &blobs {
+            match parts.open(*blob).await {
+                Ok(None) => {}
+                Ok(Some(_)) | Err(Error::Damaged { .. }) => return Ok(false),
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(!blobs.is_empty())
     }
 }

@@ -240,6 +240,27 @@ fn a_database_that_went_back_in_time_is_refused() {
 
 #[test]
 #[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn any_part_identifies_a_part_store_that_has_lost_its_identity() {
+    let (database, parts) = (TestDatabase::create("sampled"), Arc::<ObservedStore>::default());
+    database.run(async {
+        let server = start(&database, &parts).await.unwrap();
+        let bucket = bucket(&server).await;
+        for key in ["a", "b", "c"] {
+            put(&server, &bucket, key, LARGE).await;
+        }
+        let blobs = server.maintenance().referenced_blob_page(None, 9).await.unwrap();
+        parts.objects.delete("deployment").await.unwrap();
+        for (lost, blob) in blobs.iter().enumerate() {
+            for name in parts.part_names().iter().filter(|name| name.contains(&blob.to_string())) {
+                parts.objects.delete(name).await.unwrap();
+            }
+            assert_eq!(server.engines().inspect_engines("s3://parts").await.is_ok(), lost < 2, "{lost}");
+        }
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_copy_of_the_part_store_is_refused_but_another_url_is_not() {
     let (database, parts) = (TestDatabase::create("stores"), Arc::<ObservedStore>::default());
     database.run(async {
