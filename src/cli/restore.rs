@@ -175,6 +175,7 @@ fn preview(
             remote.change("POST", &path, Some(&NewRestore { after: Some(after), ..request.clone() }))?;
         add_counts(&mut all.counts, page.counts);
         all.expiring += page.expiring;
+        all.damaged += page.damaged;
         for (all, more) in [
             (&mut all.restored, page.restored),
             (&mut all.removed, page.removed),
@@ -226,7 +227,18 @@ fn describe(plan: &RestorePreview, place: &str, into: Option<&str>) -> Lines {
     }
     plan.notes.iter().for_each(|note| text.push(format_args!("Note: {note}.")));
     warn_of_expiry(&mut text, plan.expiring);
+    if plan.damaged > 0 {
+        text.push(format_args!("Warning: {}.", lost_content(plan.damaged)));
+    }
     text
+}
+
+/// Says that restored versions cannot be read.
+pub(super) fn lost_content(versions: u64) -> String {
+    format!(
+        "the content of {} is lost. The job `rescue` repairs it if the standby or a backup has it; see `holdall status`",
+        human::count(versions, "restored version", "restored versions")
+    )
 }
 
 fn warn_of_expiry(text: &mut Lines, expiring: u64) {
@@ -284,6 +296,7 @@ pub(super) fn follow(
         None if counts.failed > 0 => {
             bail!("{} could not be restored", human::count(counts.failed, "key", "keys"))
         }
+        None if restore.damaged > 0 => bail!(lost_content(restore.damaged)),
         None => Ok(()),
     }
 }

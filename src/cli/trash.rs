@@ -169,7 +169,9 @@ pub(super) fn run(args: &TrashArgs) -> anyhow::Result<()> {
                     "holdall: a lifecycle rule can delete it again within a day; change the rule, or copy the object"
                 );
             }
-            args.remote.print(&entry, text)
+            args.remote.print(&entry, text)?;
+            ensure!(!entry.damaged, super::restore::lost_content(1));
+            Ok(())
         }
         TrashCommand::Empty { place, exact, older_than, deleted, confirmation } => {
             let path = entries_path(place, *deleted, *exact);

@@ -197,8 +197,8 @@ impl PackJob {
 fn erased_content_stays(packs: usize) -> String {
     let packs = if packs == 1 { "1 pack".to_owned() } else { format!("{packs} packs") };
     format!(
-        "erased content may remain in {packs} that cannot be rewritten. If objects are lost, restore or delete them; otherwise check that all \
-         volumes are available and have room, and that storage.parity is set. Then run `holdall job start pack`"
+        "erased content may remain in {packs} that cannot be rewritten. If objects are lost, restore them, or delete them and \
+         empty their trash entries; otherwise check that all volumes are available and have room, and that storage.parity is set. Then run `holdall job start pack`"
     )
 }
 

@@ -115,13 +115,15 @@ pub struct RestoreTask {
     pub expiring: u64,
     /// `false` if an earlier release has begun the restore. The trash entries of its own work then look like those of clients.
     pub marks_entries: bool,
+    /// Restored versions whose content is known to be lost.
+    pub damaged: u64,
 }
 
 impl Record for RestoreTask {
-    const FORMAT: u8 = 2;
+    const FORMAT: u8 = 3;
 
     fn added_since(format: u8) -> usize {
-        3 * usize::from(format < 2)
+        3 * usize::from(format < 2) + usize::from(format < 3)
     }
 }
 

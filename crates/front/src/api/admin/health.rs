@@ -163,7 +163,7 @@ pub(super) fn part_problems(redundancy: &Redundancy) -> Vec<String> {
     if redundancy.lost > 0 {
         reasons.push(format!(
             "{} missing or damaged: put them back in the part store and run `holdall job start repair`, or \
-             delete their objects; `holdall check` lists all",
+             delete their objects and empty their trash entries; `holdall check` lists all",
             count(redundancy.lost, "part is", "parts are")
         ));
     }

@@ -69,6 +69,8 @@ pub struct RestorePage {
     pub(super) kept: u64,
     /// Restored versions that a lifecycle rule can delete again within a day.
     pub expiring: u64,
+    /// Restored versions whose content is known to be lost.
+    pub damaged: u64,
     /// Key after which the next page begins.
     pub next: Option<String>,
 }
@@ -124,6 +126,7 @@ impl Restores<'_> {
                 Ok(KeyRestore { actions, is_kept, expiring }) => {
                     page.kept += u64::from(is_kept);
                     page.expiring += expiring;
+                    page.damaged += self.count_damaged(&actions).await?;
                     if !applies && self.widens_access(scope, &key, &actions).await? {
                         page.widened.push(key.clone());
                     }
@@ -256,6 +259,16 @@ impl Restores<'_> {
             return Ok(done);
         }
         refuse("clients change it all the time")
+    }
+
+    async fn count_damaged(self, actions: &[RestoreAction]) -> Result<u64, Error> {
+        let mut count = 0;
+        for action in actions {
+            if let RestoreAction::PutBack(past) | RestoreAction::Copy(past) = action {
+                count += u64::from(Box::pin(self.store.trash().has_lost_content(&past.source.record)).await?);
+            }
+        }
+        Ok(count)
     }
 
     async fn plan_key(self, scope: &RestoreScope, key: &str) -> Result<KeyRestore, Error> {

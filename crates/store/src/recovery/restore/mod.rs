@@ -112,6 +112,7 @@ impl Restores<'_> {
             error: None,
             kept: 0,
             expiring: 0,
+            damaged: 0,
             marks_entries: true,
         };
         let mut transaction = Transaction::new();
@@ -206,6 +207,7 @@ impl Restores<'_> {
         add_counts(&mut task.counts, page.counts);
         task.kept += page.kept;
         task.expiring += page.expiring;
+        task.damaged += page.damaged;
         task.failures.extend(page.failures);
         task.after = page.next;
         Ok(task.after.is_some())

@@ -401,6 +401,8 @@ async fn the_restore_of_an_entry_says_whether_a_lifecycle_rule_can_delete_it_aga
 
 #[path = "archived_tests.rs"]
 mod archived;
+#[path = "damage_tests.rs"]
+mod damage;
 
 #[tokio::test]
 async fn the_undo_of_a_restore_brings_back_what_was_written_under_a_fast_clock() {

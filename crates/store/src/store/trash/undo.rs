@@ -163,6 +163,11 @@ impl RestoreAction {
         }
     }
 
+    /// Returns whether the action brings back a version that is newer than the latest one, which then becomes noncurrent.
+    fn overtakes(&self, latest: &Object) -> bool {
+        matches!(self, Self::PutBack(past) if past.record.head.version.position() > latest.record.head.version.position())
+    }
+
     /// Returns the request as which events and replication treat the action.
     fn origin(&self, sender: &TaskSender) -> ChangeOrigin {
         let operation = match self {
@@ -348,6 +353,26 @@ impl Trash<'_> {
         Ok(Some(lock))
     }
 
+    /// Returns whether the content of a version is known to be lost. Only suspect content is read.
+    pub async fn has_lost_content(self, version: &records::Object) -> Result<bool, Error> {
+        let (maintenance, archive) = (self.store.maintenance(), self.store.archive_queue());
+        let archived = version.body.archived.as_ref().filter(|_| !version.body.is_on_volumes());
+        for blob in self.store.objects().blobs_of(version).await?.unwrap_or_default() {
+            let verified = match archived {
+                Some(archived) if archive.is_suspect(archived.id) => {
+                    Box::pin(archive.verify_part((archived.id, blob), true, &Unthrottled)).await.map(drop)
+                }
+                Some(_) => return Ok(false),
+                None => maintenance.verify_if_suspect(blob).await,
+            };
+            // An unreachable volume or archive has lost nothing.
+            if matches!(verified, Err(Error::Damaged { .. })) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Refuses a version with `reason` if it lacks files in the archive, or has known damage. An unreachable archive fails this version, and no other.
     async fn verify_archived(
         self,
@@ -388,7 +413,8 @@ impl Trash<'_> {
             return Err(UpdateError::Refused(WOULD_BE_LOST.to_owned()));
         }
         let replaces = latest.as_ref().is_some_and(|latest| {
-            !latest.record.head.is_delete_marker && action.displaces(latest, key.versioning)
+            !latest.record.head.is_delete_marker
+                && (action.displaces(latest, key.versioning) || action.overtakes(latest))
         });
         match action {
             RestoreAction::PutBack(past) => {

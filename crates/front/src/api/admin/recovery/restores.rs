@@ -47,7 +47,7 @@ impl RecoveryRequest<'_> {
                 .collect()
         };
         let (restored, removed, to) = (examples(false), examples(true), date::iso(request.to));
-        let RestorePage { counts, failures, expiring, next, .. } = page;
+        let RestorePage { counts, failures, expiring, damaged, next, .. } = page;
         Ok(json(
             StatusCode::OK,
             &wire::RestorePreview {
@@ -59,6 +59,7 @@ impl RecoveryRequest<'_> {
                 failures,
                 notes,
                 expiring,
+                damaged,
                 next,
             },
         ))

@@ -193,8 +193,10 @@ impl RecoveryRequest<'_> {
         if !self.request.force()? {
             self.store.restores().refuse_newer_shared_folder(&bucket, &entry).await?;
         }
+        let damaged =
+            entry.name.id.kind.has_content() && trash.has_lost_content(&entry.version.record).await?;
         let expiring = self.store.restores().restore_entry(&bucket, &entry.name).await?;
-        Ok(json(StatusCode::OK, &wire::TrashedVersion { expiring, ..version_document(entry) }))
+        Ok(json(StatusCode::OK, &wire::TrashedVersion { expiring, damaged, ..version_document(entry) }))
     }
 
     async fn live_bucket(&self) -> Result<Arc<Bucket>, AdminError> {
@@ -272,6 +274,7 @@ fn version_document(TrashEntry { name, version }: TrashEntry) -> wire::TrashedVe
         deleted: date::iso(name.id.at),
         etag: head.etag.to_string(),
         expiring: false,
+        damaged: false,
     }
 }
 

@@ -89,6 +89,9 @@ pub struct TrashedVersion {
     /// After its restore, `true` if a lifecycle rule can delete it again within a day.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub expiring: bool,
+    /// After its restore, `true` if its content is known to be lost.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub damaged: bool,
 }
 
 /// A version in a bucket that is not the current object of its key.
@@ -156,6 +159,9 @@ pub struct RestorePreview {
     /// Versions that come back, and that a lifecycle rule can delete again within a day.
     #[serde(default)]
     pub expiring: u64,
+    /// Versions that come back although their content is known to be lost.
+    #[serde(default)]
+    pub damaged: u64,
     pub next: Option<String>,
 }
 
@@ -179,6 +185,9 @@ pub struct RestoreDocument {
     /// Restored versions that a lifecycle rule can delete again within a day.
     #[serde(default)]
     pub expiring: u64,
+    /// Restored versions whose content is known to be lost.
+    #[serde(default)]
+    pub damaged: u64,
 }
 
 /// The running restores, and the last ones that have ended.
@@ -320,8 +329,19 @@ pub struct PromotionDocument {
 
 impl From<(String, RestoreTask)> for RestoreDocument {
     fn from((id, task): (String, RestoreTask)) -> Self {
-        let RestoreTask { source, bucket, started, ended, counts, failures, error, kept, expiring, .. } =
-            task;
+        let RestoreTask {
+            source,
+            bucket,
+            started,
+            ended,
+            counts,
+            failures,
+            error,
+            kept,
+            expiring,
+            damaged,
+            ..
+        } = task;
         let source = match source {
             RestoreSource::History { name, prefix, to, .. } => {
                 format!("{name}/{prefix} at {}", date::iso(to))
@@ -345,6 +365,7 @@ impl From<(String, RestoreTask)> for RestoreDocument {
             error,
             kept,
             expiring,
+            damaged,
         }
     }
 }
