@@ -5,6 +5,7 @@ use super::*;
 const LENGTH: usize = 200_000;
 
 /// Deletes all part files, and lets a read find that out.
+#[expect(clippy::disallowed_methods, reason = "a disk loses the files")]
 async fn lose_parts(fixture: &Fixture, bucket: &Bucket, key: &str) {
     fixture.part_files().into_iter().for_each(|(.., path)| std::fs::remove_file(path).unwrap());
     let object = fixture.object(bucket, key).await.unwrap();
