@@ -23,6 +23,7 @@ use crate::meta::records::BucketTrash;
 use crate::meta::records::PreviewChunk;
 use crate::meta::transfer::RawBytes;
 use crate::recovery::Recovery as _;
+use crate::store::trash::entries::KeySelection;
 use crate::sys::timer::TestClock;
 
 /// A file or folder of Ada that is shared with Bob, and by a link.
@@ -251,6 +252,39 @@ async fn a_folder_that_has_returned_takes_no_file_of_a_namesake_that_was_deleted
     shared.task("delete", "d/").await;
     shared.ada.restore_to(before).await.unwrap();
     let shared = shared.at("d/").await;
+    assert_eq!(shared.ada.try_call("POST", "restore", json!({ "keys": ["d/private"] })).await.0, 400);
+}
+
+#[actix_rt::test]
+async fn a_folder_that_has_returned_takes_no_file_that_had_left_before_it_existed() {
+    let server = Server::new();
+    let shared = Shared::new(&server).await.at("d/").await;
+    shared.task("delete", "d/").await;
+    shared.ada.s3("PUT", (&shared.ada.home, "d/"), "").await;
+    let before = moment(&server).await;
+    shared.task("delete", "d/").await;
+    let (store, home) = (&server.fixture.store, &shared.ada.home);
+    let home = store.buckets().get_by_name(home).await.unwrap().unwrap();
+    let private = store.trash().last_removed(home.record.id, "d/other").await.unwrap().unwrap();
+    Box::pin(store.restores().restore_entry(&home, &private.name)).await.unwrap();
+    shared.ada.remove("d/other").await;
+    shared.ada.restore_to(before).await.unwrap();
+    let shared = shared.at("d/").await;
+    assert_eq!(shared.ada.try_call("POST", "restore", json!({ "keys": ["d/other"] })).await.0, 400);
+}
+
+#[actix_rt::test]
+async fn a_folder_that_has_returned_takes_no_foreign_file_after_its_own_entry_has_expired() {
+    let server = Server::new();
+    let shared = Shared::new(&server).await.at("d/").await;
+    let (before, home) = (moment(&server).await, server.home_id(&shared.ada).await);
+    shared.task("delete", "d/").await;
+    let (trash, deleted) = (server.fixture.store.trash(), moment(&server).await);
+    shared.ada.put(&["d/private"]).await;
+    shared.ada.remove("d/private").await;
+    shared.ada.restore_to(before).await.unwrap();
+    let shared = shared.at("d/").await;
+    trash.empty((home, KeySelection::Prefix("")), deleted, None).await.unwrap();
     assert_eq!(shared.ada.try_call("POST", "restore", json!({ "keys": ["d/private"] })).await.0, 400);
 }
 

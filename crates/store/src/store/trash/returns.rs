@@ -30,6 +30,20 @@ fn is_newer_than(folder: TrashId, file: &records::Object, entries: &[TrashEntry]
     file.head.modified > folder.at || !entries.iter().filter(|it| it.name.id > folder).all(brings_nothing_new)
 }
 
+/// Returns whether a file that was deleted after the marker of a folder had been in that folder. `entries` are those of the file's key.
+fn was_inside(marker: &TrashEntry, file: &records::Object, entries: &[TrashEntry]) -> bool {
+    let (before, later) = entries.split_at(entries.partition_point(|it| it.name.id < marker.name.id));
+    let was_removed_since_creation = |it: &TrashEntry| {
+        it.is_removal()
+            && is_same_write(&it.version.record, file)
+            && it.name.id.at >= marker.version.record.head.modified
+    };
+    // A file that was restored only afterwards can have left before the folder existed.
+    let has_only_returned = later.first().is_some_and(TrashEntry::is_restore);
+    !is_newer_than(marker.name.id, file, entries)
+        && (!has_only_returned || before.iter().any(was_removed_since_creation))
+}
+
 impl KeyHistory {
     /// Returns the removal that the entry at `index` has undone, if that is a restore and only saves have followed it.
     fn undone_by(&self, index: usize) -> Option<&TrashEntry> {
@@ -164,25 +178,29 @@ impl Trash<'_> {
             return Ok(true);
         }
         // While the marker was in the trash, other files could come and go under its name.
-        let entries = self.last_entries(bucket, folder).await?;
         let marker = self.store.objects().read_row(keys::current(bucket, folder)).await?;
+        let mut entries = self.last_entries(bucket, folder).await?;
+        entries.retain(|it| it.name.id.kind != TrashKind::Purged);
         for TrashEntry { name, version } in files {
-            let before =
-                entries.iter().rfind(|it| it.name.id < name.id && it.name.id.kind != TrashKind::Purged);
-            let has_left =
-                |it: &&TrashEntry| matches!(it.name.id.kind, TrashKind::Deleted | TrashKind::Renamed);
-            let Some(departure) = before.filter(has_left) else { continue };
-            // A folder loses its marker before its files. A restore can then bring back the marker of an earlier one.
-            let is_other =
-                marker.as_ref().is_some_and(|it| !is_same_write(&it.record, &departure.version.record));
-            if entries.iter().any(|it| it.name.id > name.id && it.is_restore())
-                && (is_other
-                    || is_newer_than(
-                        departure.name.id,
-                        &version.record,
-                        &self.last_entries(bucket, &name.key).await?,
-                    ))
-            {
+            let (before, later) = entries.split_at(entries.partition_point(|it| it.name.id < name.id));
+            let is_foreign = match before.last() {
+                // The folder had no marker then, and the entry that could tell since when has expired.
+                None => later.first().is_some_and(TrashEntry::is_restore),
+                Some(departure)
+                    if matches!(departure.name.id.kind, TrashKind::Deleted | TrashKind::Renamed)
+                        && later.iter().any(TrashEntry::is_restore) =>
+                {
+                    // A folder loses its marker before its files. A restore can then bring back the marker of an earlier one.
+                    marker.as_ref().is_some_and(|it| !is_same_write(&it.record, &departure.version.record))
+                        || !was_inside(
+                            departure,
+                            &version.record,
+                            &self.last_entries(bucket, &name.key).await?,
+                        )
+                }
+                Some(_) => false,
+            };
+            if is_foreign {
                 return Ok(true);
             }
         }
