@@ -315,6 +315,13 @@ fn table(restores: &[RestoreDocument]) -> Lines {
             .error
             .as_ref()
             .map_or_else(|| restore.state.clone(), |error| format!("{}: {error}", restore.state));
+        let state = match restore.damaged {
+            0 => state,
+            lost => format!(
+                "{state}; {} lost",
+                human::count(lost, "restored version is", "restored versions are")
+            ),
+        };
         let counts = [restore.counts.restored, restore.counts.removed, restore.counts.failed]
             .map(|count| count.to_string());
         [restore.id.clone(), restore.bucket.clone(), restore.source.clone(), restore.started.clone()]

@@ -19,11 +19,13 @@ async fn a_lost_version_does_not_hide_a_sound_earlier_one() {
     fixture.put(&bucket, "key", b"sound").await;
     fixture.put(&bucket, "key", &body(1, LENGTH)).await;
     lose_parts(&fixture, &bucket, "key").await;
+    let before = moment(&fixture).await;
     let lost = fixture.object(&bucket, "key").await.unwrap().record.head.version;
     delete_version(&fixture, &bucket, "key", lost).await;
     let entry = fixture.store.trash().last_removed(bucket.record.id, "key").await.unwrap().unwrap();
     let refusal = fixture.store.restores().restore_entry(&bucket, &entry.name).await.unwrap_err();
     assert!(refusal.to_string().contains("its content is damaged"), "{refusal}");
+    assert!(failure_of_restore(&fixture, before).await.contains("its content is damaged"));
     assert_eq!(fixture.get(&bucket, "key").await.unwrap(), b"sound");
 }
 
@@ -40,4 +42,26 @@ async fn a_restore_counts_the_lost_versions_that_it_brings_back() {
     restore(&fixture, before).await;
     let task = last_restore(&fixture).await;
     assert_eq!((task.counts.restored, task.damaged), (2, 1));
+}
+
+#[tokio::test]
+async fn a_lost_earlier_version_does_not_keep_the_later_ones_from_returning() {
+    for deleted in [0, 1] {
+        let (fixture, bucket) = with_trash(DAY).await;
+        let bucket = set(&fixture, &bucket, Versioning::Enabled).await;
+        fixture.put(&bucket, "key", b"first").await;
+        fixture.put(&bucket, "key", &body(1, LENGTH)).await;
+        lose_parts(&fixture, &bucket, "key").await;
+        fixture.put(&bucket, "key", b"third").await;
+        let before = moment(&fixture).await;
+        let mut versions = fixture.store.objects().all_versions(bucket.record.id, "key").await.unwrap();
+        versions.sort_by_key(|version| version.record.head.version.position());
+        for version in &versions[deleted..] {
+            delete_version(&fixture, &bucket, "key", version.record.head.version).await;
+        }
+        restore(&fixture, before).await;
+        let task = last_restore(&fixture).await;
+        assert_eq!((task.counts.failed, task.damaged), (0, 1), "{deleted}");
+        assert_eq!(fixture.get(&bucket, "key").await.unwrap(), b"third");
+    }
 }

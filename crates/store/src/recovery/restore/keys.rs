@@ -6,6 +6,7 @@ use std::sync::Arc;
 use futures_util::StreamExt as _;
 use futures_util::stream;
 
+use super::damage::LostContent;
 use super::expiry::ExpiryRules;
 use super::plan;
 use super::plan::LaterChanges;
@@ -26,7 +27,9 @@ use crate::s3::name::ObjectKey;
 use crate::s3::versioning::Versioning;
 use crate::store::Bucket;
 use crate::store::Error;
+use crate::store::Object;
 use crate::store::sharing::is_folder;
+use crate::store::trash::undo::DAMAGED;
 use crate::store::trash::undo::PastVersion;
 use crate::store::trash::undo::RestoreAction;
 use crate::store::trash::undo::RestoreStart;
@@ -82,6 +85,10 @@ struct KeyRestore {
     /// `true` if something does not return, because it would undo the change of a client.
     is_kept: bool,
     expiring: u64,
+    /// The versions for which the actions are planned.
+    now: Vec<Object>,
+    /// Versions with lost content. Only [`Restores::restore_key`] counts them.
+    damaged: u64,
 }
 
 /// Keys in order, with `true` for those that may have changed since the time of the restore.
@@ -123,10 +130,10 @@ impl Restores<'_> {
         let mut results = stream::iter(changed).map(restore).buffered(PARALLEL);
         while let Some((key, actions)) = results.next().await {
             match actions {
-                Ok(KeyRestore { actions, is_kept, expiring }) => {
+                Ok(KeyRestore { actions, is_kept, expiring, damaged, .. }) => {
                     page.kept += u64::from(is_kept);
                     page.expiring += expiring;
-                    page.damaged += self.count_damaged(&actions).await?;
+                    page.damaged += damaged;
                     if !applies && self.widens_access(scope, &key, &actions).await? {
                         page.widened.push(key.clone());
                     }
@@ -242,15 +249,23 @@ impl Restores<'_> {
         let name = ObjectKey::new(key).or_else(|error| refuse(error.to_string()))?;
         let mut done = KeyRestore::default();
         'attempts: for _ in 0..ATTEMPTS_MAX {
-            let KeyRestore { actions, is_kept, expiring } = self.plan_key(scope, key).await?;
+            let KeyRestore { actions, is_kept, expiring, now, .. } = self.plan_key(scope, key).await?;
+            let lost = LostContent::of(self.store, &actions, &now, scope.target.record.versioning()?).await?;
             // An earlier attempt can have restored some of the versions.
             done.expiring = if done.actions.is_empty() { expiring } else { expiring.max(done.expiring) };
+            done.damaged = lost.versions.max(done.damaged);
             done.is_kept = is_kept;
             actions
                 .iter()
-                .try_for_each(|action| action.check_archived((scope.target.record.id, key)))
+                .try_for_each(|action| {
+                    action.check_archived((scope.target.record.id, key))?;
+                    action.check_lock(&scope.target.record, self.store.now())
+                })
                 .or_else(refuse)?;
-            for action in actions {
+            for (index, action) in actions.into_iter().enumerate() {
+                if lost.refused == Some(index) {
+                    return refuse(DAMAGED);
+                }
                 if applies && !self.store.trash().undo(&scope.target, &name, &action, scope.started).await? {
                     continue 'attempts;
                 }
@@ -259,16 +274,6 @@ impl Restores<'_> {
             return Ok(done);
         }
         refuse("clients change it all the time")
-    }
-
-    async fn count_damaged(self, actions: &[RestoreAction]) -> Result<u64, Error> {
-        let mut count = 0;
-        for action in actions {
-            if let RestoreAction::PutBack(past) | RestoreAction::Copy(past) = action {
-                count += u64::from(Box::pin(self.store.trash().has_lost_content(&past.source.record)).await?);
-            }
-        }
-        Ok(count)
     }
 
     async fn plan_key(self, scope: &RestoreScope, key: &str) -> Result<KeyRestore, Error> {
@@ -305,7 +310,7 @@ impl Restores<'_> {
             !undoes
         });
         let expiring = scope.rules.due_after(key, &now, &actions);
-        Ok(KeyRestore { actions, is_kept, expiring })
+        Ok(KeyRestore { actions, is_kept, expiring, now, damaged: 0 })
     }
 
     /// Brings back the version or the metadata in one entry of the trash. With versioning, it takes its old place among the versions.
@@ -338,6 +343,13 @@ impl Restores<'_> {
                 }
                 _ => return refuse("this version is in the bucket already"),
             };
+            // The refusals come first, because the shares of the present object end for good.
+            action.check_lock(&bucket.record, self.store.now()).or_else(refuse)?;
+            let lost =
+                LostContent::of(self.store, std::slice::from_ref(&action), &now, bucket.record.versioning()?);
+            if lost.await?.refused.is_some() {
+                return refuse(DAMAGED);
+            }
             self.end_shares_of_successor(name).await?;
             if self.store.trash().undo(bucket, &key, &action, None).await? {
                 return Ok(

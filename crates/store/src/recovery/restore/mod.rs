@@ -9,6 +9,7 @@
 //! - It never weakens a lock, and never undoes a change that a client has made since its start.
 //! - A key that is right already gets no commit. So every step can be repeated.
 
+mod damage;
 mod direct;
 pub(in crate::recovery) mod expiry;
 pub mod keys;

@@ -11,6 +11,7 @@ use super::request::TimeRestore;
 use crate::base::Timestamp;
 use crate::base::VersionId;
 use crate::meta::records::BucketLifecycle;
+use crate::meta::records::BucketObjectLock;
 use crate::meta::records::BucketPublicAccess;
 use crate::meta::records::BucketVersioning;
 use crate::meta::records::RestoreTask;
@@ -21,6 +22,7 @@ use crate::s3::acl::GranteeGroup;
 use crate::s3::acl::Permission;
 use crate::s3::lifecycle;
 use crate::s3::name::BucketName;
+use crate::s3::object_lock::ObjectLock;
 use crate::s3::object_lock::Retention;
 use crate::s3::object_lock::RetentionMode;
 use crate::s3::operation::Operation;
@@ -48,6 +50,11 @@ const KEYS: [&str; 2] = ["a", "a/b"];
 async fn restore(fixture: &Fixture, to: Timestamp) {
     fixture.store.start_restore(BucketName::new("bucket").unwrap(), to).await.unwrap();
     fixture.store.finish_restores().await.unwrap();
+}
+
+async fn failure_of_restore(fixture: &Fixture, to: Timestamp) -> String {
+    fixture.store.start_restore(BucketName::new("bucket").unwrap(), to).await.unwrap();
+    fixture.store.finish_restores().await.unwrap_err().to_string()
 }
 
 async fn set(fixture: &Fixture, bucket: &Bucket, versioning: Versioning) -> Arc<Bucket> {
@@ -174,6 +181,28 @@ async fn a_restore_neither_weakens_nor_extends_a_later_lock() {
         restore(&fixture, to).await;
         assert_eq!(fixture.object(&bucket, "key").await.unwrap().record, locked.record);
     }
+}
+
+#[tokio::test]
+async fn a_locked_version_returns_only_to_a_bucket_that_enforces_its_lock() {
+    let (fixture, bucket) = with_trash(DAY).await;
+    fixture.put(&bucket, "key", b"content").await;
+    let mut locked = fixture.object(&bucket, "key").await.unwrap();
+    locked.record.body.legal_hold = Some(true);
+    let objects = fixture.store.objects();
+    assert!(objects.update_object(&bucket, &name("key"), &locked, &ChangeOrigin::Server).await.unwrap());
+    let before = moment(&fixture).await;
+    fixture.put(&bucket, "key", b"as after a failback").await;
+    let entry = fixture.store.trash().last_removed(bucket.record.id, "key").await.unwrap().unwrap();
+    let refusal = fixture.store.restores().restore_entry(&bucket, &entry.name).await.unwrap_err();
+    assert!(refusal.to_string().contains("turn on versioning and object lock"), "{refusal}");
+    assert!(failure_of_restore(&fixture, before).await.contains("no object lock"));
+
+    let bucket = set(&fixture, &bucket, Versioning::Enabled).await;
+    let bucket =
+        fixture.configure(&bucket, |row| row.configure(&BucketObjectLock(ObjectLock::default()))).await;
+    fixture.store.restores().restore_entry(&bucket, &entry.name).await.unwrap();
+    assert_eq!(fixture.object(&bucket, "key").await.unwrap().record.body.legal_hold, Some(true));
 }
 
 #[tokio::test]

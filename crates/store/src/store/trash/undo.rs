@@ -16,6 +16,8 @@ use crate::meta::keys::trash::TrashFlags;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
+use crate::meta::records::BucketObjectLock;
+use crate::meta::records::Configuration as _;
 use crate::meta::records::Empty;
 use crate::meta::records::ObjectReplication;
 use crate::meta::records::SiteHistory;
@@ -38,6 +40,10 @@ use crate::store::commit::StagedBlobs;
 use crate::store::file_tasks::TaskSender;
 use crate::store::objects::object::PendingObject;
 use crate::store::transfer::blob::read_whole;
+
+/// The reason why a lost version does not take the place of an object.
+pub(crate) const DAMAGED: &str =
+    "its content is damaged; to restore it anyway, first rename or delete the current object";
 
 const WOULD_BE_LOST: &str =
     "the trash is off, so the current object would be lost; `holdall bucket trash` turns it on";
@@ -139,6 +145,18 @@ impl RestoreAction {
         past.check_archived(place)
     }
 
+    /// Refuses an action that would bring a lock into a bucket which does not enforce it. A failback can have undone that setting.
+    pub(crate) fn check_lock(&self, bucket: &records::Bucket, now: Timestamp) -> Result<(), String> {
+        let is_locked = self.version().is_some_and(|version| version.body.is_locked(now, false));
+        match is_locked && !bucket.documents.contains_key(BucketObjectLock::SUB_RESOURCE) {
+            true => Err(
+                "it is locked, and the bucket has no object lock; turn on versioning and object lock first"
+                    .to_owned(),
+            ),
+            false => Ok(()),
+        }
+    }
+
     /// Returns whether the action gives others than the owners access that none of these versions gives them.
     pub(crate) fn widens_access(&self, bucket_owner: &str, versions: &[Object]) -> bool {
         let Some(version) = self.version() else { return false };
@@ -161,11 +179,6 @@ impl RestoreAction {
             Self::Update(updated) => is_latest(&updated.record),
             Self::Copy(_) | Self::RemoveMarker(_) | Self::Delete => true,
         }
-    }
-
-    /// Returns whether the action brings back a version that is newer than the latest one, which then becomes noncurrent.
-    fn overtakes(&self, latest: &Object) -> bool {
-        matches!(self, Self::PutBack(past) if past.record.head.version.position() > latest.record.head.version.position())
     }
 
     /// Returns the request as which events and replication treat the action.
@@ -412,9 +425,9 @@ impl Trash<'_> {
         {
             return Err(UpdateError::Refused(WOULD_BE_LOST.to_owned()));
         }
+        action.check_lock(key.bucket(), self.store.now()).map_err(UpdateError::Refused)?;
         let replaces = latest.as_ref().is_some_and(|latest| {
-            !latest.record.head.is_delete_marker
-                && (action.displaces(latest, key.versioning) || action.overtakes(latest))
+            !latest.record.head.is_delete_marker && action.displaces(latest, key.versioning)
         });
         match action {
             RestoreAction::PutBack(past) => {
@@ -478,13 +491,11 @@ impl Trash<'_> {
         if !replaces {
             return Ok(Some(pending));
         }
-        let damaged =
-            "its content is damaged; to restore it anyway, first rename or delete the current object";
         if !source.record.body.is_on_volumes() {
-            return self.verify_archived(&source.record, damaged).await.map(|()| Some(pending));
+            return self.verify_archived(&source.record, DAMAGED).await.map(|()| Some(pending));
         }
         match self.store.maintenance().verify_reused(&pending).await {
-            Err(Error::Damaged { .. }) => Err(UpdateError::Refused(damaged.to_owned())),
+            Err(Error::Damaged { .. }) => Err(UpdateError::Refused(DAMAGED.to_owned())),
             verified => Ok(verified.map(|()| Some(pending))?),
         }
     }
