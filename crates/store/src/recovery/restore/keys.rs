@@ -264,7 +264,8 @@ impl Restores<'_> {
                 .or_else(refuse)?;
             for (index, action) in actions.into_iter().enumerate() {
                 if lost.refused == Some(index) {
-                    return refuse(DAMAGED);
+                    let others = ". Its other versions are restored, and one of them can become current";
+                    return refuse(format!("{DAMAGED}{}", if index > 0 { others } else { "" }));
                 }
                 if applies && !self.store.trash().undo(&scope.target, &name, &action, scope.started).await? {
                     continue 'attempts;

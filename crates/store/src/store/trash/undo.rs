@@ -150,7 +150,8 @@ impl RestoreAction {
         let is_locked = self.version().is_some_and(|version| version.body.is_locked(now, false));
         match is_locked && !bucket.documents.contains_key(BucketObjectLock::SUB_RESOURCE) {
             true => Err(
-                "it is locked, and the bucket has no object lock; turn on versioning and object lock first"
+                "it is locked, and the bucket has no object lock; turn on versioning and object lock first, \
+                 with --into in the source bucket"
                     .to_owned(),
             ),
             false => Ok(()),
