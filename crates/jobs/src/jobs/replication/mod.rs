@@ -17,6 +17,7 @@ mod headers;
 mod metadata;
 mod new_upload;
 mod parts;
+mod pass;
 mod queue;
 mod remote;
 mod scan;

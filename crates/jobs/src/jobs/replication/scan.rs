@@ -9,6 +9,7 @@ use futures_util::TryStreamExt as _;
 
 use super::compare::CopyDifference;
 use super::copier::Copier;
+use super::pass::RunningPass;
 use super::remote::acceptable_marker;
 use crate::base::Timestamp;
 use crate::jobs::consumer::PassError;
@@ -51,9 +52,6 @@ const QUEUE_MAX: usize = 5000;
 /// Time after the begin of a pass in which the rules for it are set.
 const RULES_MAX: Duration = Duration::from_secs(60);
 
-/// Number of keys with differences that are kept as examples.
-const EXAMPLES: usize = 20;
-
 /// Time between two looks for a pass, and for room in the queue.
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -67,18 +65,6 @@ pub(super) struct Scanner<'a> {
     pub(super) consumer: &'a QueueConsumer,
     pub(super) target: &'a ReplicationTarget,
     pub(super) bucket: &'a BucketName,
-}
-
-/// A pass as far as it has come.
-struct RunningPass {
-    scan: ReplicationScan,
-    state: PassState,
-    /// `true` if the target may have lost changes. A stricter lock there then counts as a difference.
-    is_suspicious: bool,
-    /// Versions that only the target has count, too, if they are not newer than this. The target may have lost their deletion.
-    doubtful_until: Option<Timestamp>,
-    /// `true` if this side has gone back in time, so that the target may have newer tags and locks.
-    is_behind: bool,
 }
 
 /// A version of the bucket, and what the rules do with it.
@@ -158,19 +144,28 @@ impl Scanner<'_> {
     async fn repeat_removals(&self, pass: &mut RunningPass, unlocks: bool) -> Result<(), PassError> {
         let (jobs, arn, begun) = (self.copier.store.job_state(), &self.copier.arn, pass.scan.begun);
         // The pass must show that it cannot go on if the target is away.
-        let ask = async || self.copier.remote.setting("versioning", "Status").await.map_err(failed);
-        ask().await?;
+        self.check_target().await?;
         self.note_deletions(pass).await?;
         jobs.repeat_removals(arn, begun, unlocks).await?;
-        while jobs
-            .events_for(arn, None, 1)
-            .await?
-            .first()
-            .is_some_and(|(_, change)| change.record.at <= begun)
-        {
+        self.await_changes(begun).await
+    }
+
+    async fn check_target(&self) -> Result<(), PassError> {
+        self.copier.remote.setting("versioning", "Status").await.map(drop).map_err(failed)
+    }
+
+    /// Returns whether the queue has a change from this time or earlier.
+    async fn has_changes(&self, until: Timestamp) -> Result<bool, PassError> {
+        let first = self.copier.store.job_state().events_for(&self.copier.arn, None, 1).await?.pop();
+        Ok(first.is_some_and(|(_, change)| change.record.at <= until))
+    }
+
+    /// Waits until the changes up to this time have left the queue.
+    async fn await_changes(&self, until: Timestamp) -> Result<(), PassError> {
+        while self.has_changes(until).await? {
             timer::sleep(PAUSE).await;
             self.consumer.check().await?;
-            ask().await?;
+            self.check_target().await?;
         }
         Ok(())
     }
@@ -255,7 +250,7 @@ impl Scanner<'_> {
         pass.state.excluded += excluded as u64;
         pass.scan.checked += (versions.len() - excluded) as u64;
         let mut chosen = match pass.scan.compares {
-            true => self.compare(pass, &versions, last.as_deref()).await?,
+            true => self.compare_settled(pass, &versions, last.as_deref()).await?,
             false => versions
                 .iter()
                 .filter(|version| self.is_uncopied(pass, version))
@@ -350,6 +345,28 @@ impl Scanner<'_> {
             // Older releases have no queue of skipped versions.
             (RuleEffect::Skips(_), Some(CopyState::Failed)) => is_upgrade && !has_kms,
         }
+    }
+
+    /// Compares like [`Self::compare`]. A version whose deletion waits in the queue looks like one that the target has wrongly kept, so
+    /// such differences count only if they outlast the changes that were waiting.
+    async fn compare_settled(
+        &self,
+        pass: &mut RunningPass,
+        versions: &[ScannedVersion],
+        last: Option<&str>,
+    ) -> Result<Vec<ExistingVersion>, PassError> {
+        let (listed, before) = (self.copier.clock.now(), pass.clone());
+        let is_unsettled = pass.doubtful_until.is_some() && self.has_changes(listed).await?;
+        let repairs = self.compare(pass, versions, last).await?;
+        if !is_unsettled
+            || pass.scan.extra == before.scan.extra
+            || pass.state.differences == before.state.differences
+        {
+            return Ok(repairs);
+        }
+        self.await_changes(listed).await?;
+        *pass = before;
+        self.compare(pass, versions, last).await
     }
 
     /// Compares versions with those of the target. Returns the ones to copy again.
@@ -515,55 +532,6 @@ impl Scanner<'_> {
                 Some(next) if Some(&next) != marker.as_ref() => marker = Some(next),
                 _ => return Ok(()),
             }
-        }
-    }
-}
-
-impl RunningPass {
-    /// Returns whether the pass must find the versions that waited in the queues of the former primary.
-    fn follows_promotion(&self) -> bool {
-        self.state.cause == Some(DuePass::Promotion)
-    }
-
-    fn save(&self, state: &mut ReplicationState, stored: &mut Option<ReplicationScan>) {
-        (state.pass, *stored) = (self.state.clone(), Some(self.scan.clone()));
-        if self.scan.is_running() {
-            return;
-        }
-        if let Some(index) = state.due.iter().position(|due| Some(*due) == self.state.cause) {
-            state.due.remove(index);
-        }
-        if self.state.cause == Some(DuePass::Upgrade) {
-            state.logged_from = self.scan.begun;
-        }
-        if self.scan.compares {
-            state.differences = self.state.differences;
-            // A pass from before the restore has not seen all keys as they are now.
-            state.rolled_back.take_if(|at| *at <= self.scan.begun && self.scan.different == 0);
-            state.was_restored =
-                state.differences > 0 && (state.was_restored || self.state.cause == Some(DuePass::Repair));
-        } else if state.differences > 0 && self.scan.queued > 0 {
-            // This pass may have mended them.
-            state.demand(DuePass::Compare);
-        }
-    }
-
-    fn note_extra(&mut self, version: &ListedVersion) {
-        self.scan.extra += 1;
-        self.state.differences += u64::from(Some(version.modified) <= self.doubtful_until);
-        let what = match (version.is_delete_marker, version.is_latest) {
-            (true, true) => "only at the target, a delete marker that hides the object there",
-            (true, false) => "only at the target, a delete marker",
-            (false, true) => "only at the target, and the latest version there",
-            (false, false) => "only at the target",
-        };
-        self.note(what, &version.key, &version.id);
-    }
-
-    /// Keeps a difference as an example.
-    fn note(&mut self, what: &str, key: &str, version: &str) {
-        if self.scan.examples.len() < EXAMPLES {
-            self.scan.examples.push(format!("{what}: {key} (version {version})"));
         }
     }
 }
