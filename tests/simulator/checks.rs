@@ -63,7 +63,30 @@ impl World<'_> {
         self.check_events()?;
         self.check_mail()?;
         self.time.until(|| self.check_archive())?;
-        self.sites.iter().try_for_each(|site| self.time.until(|| check_health(site)))
+        self.time.until(|| self.accept_expired_copies().and_then(|()| check_health(&self.sites[0])))?;
+        self.sites[1..].iter().try_for_each(|site| self.time.until(|| check_health(site)))
+    }
+
+    /// Discards the differences of a comparison after a takeover, as the manual advises, if all are versions that a lifecycle rule has
+    /// removed here.
+    fn accept_expired_copies(&self) -> Result<(), String> {
+        let expiring =
+            self.model.buckets.iter().flatten().filter(|it| it.copy.is_some() && it.settings.expires);
+        for bucket in expiring.filter(|_| self.model.has_taken_over) {
+            let list = self.sites[0].ask("replication-targets")?;
+            let mut targets = list["targets"].as_array().into_iter().flatten();
+            let Some(target) = targets.find(|target| target["bucket"] == bucket.name) else { continue };
+            let examples = Vec::from_iter(
+                target["pass"]["examples"].as_array().into_iter().flatten().filter_map(Value::as_str),
+            );
+            let is_expired =
+                |it: &&str| it.starts_with("only at the target") && it.contains(&format!(": {EXPIRING}"));
+            if !examples.is_empty() && examples.iter().all(is_expired) && target["refused"] == 0 {
+                let path = format!("replication-targets/{}/failures", target["id"].as_str().unwrap());
+                self.command(0, "DELETE", &path, &Value::Null)?;
+            }
+        }
+        Ok(())
     }
 
     /// Checks that a bucket without versions cannot be restored to a time whose entries have left the trash.
@@ -387,5 +410,13 @@ fn check_usage(site: &Site, bucket: &Bucket) -> Result<(), String> {
 
 pub fn check_health(site: &Site) -> Result<(), String> {
     let status = site.ask("status")?;
-    ensure(status["healthy"] == true, || format!("a site stays unhealthy: {}", status["reasons"]))
+    ensure(status["healthy"] == true, || {
+        // The status only counts the differences of a comparison.
+        let list = site.ask("replication-targets").unwrap_or_default();
+        let examples =
+            list["targets"].as_array().into_iter().flatten().map(|target| &target["pass"]["examples"]);
+        let examples: String =
+            examples.filter_map(Value::as_array).flatten().map(|it| format!("; {it}")).collect();
+        format!("a site stays unhealthy: {}{examples}", status["reasons"])
+    })
 }
