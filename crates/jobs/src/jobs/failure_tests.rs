@@ -139,7 +139,7 @@ async fn a_drain_has_failed_while_its_files_cannot_be_deleted() {
 
 #[tokio::test]
 async fn a_volume_that_refuses_deletions_counts_as_copied_only_if_all_its_blobs_are() {
-    let Some(_clock) = TestClock::take() else { return };
+    let Some(clock) = TestClock::take() else { return };
     let fixture = Fixture::new(3, 2);
     let bucket = fixture.bucket("bucket").await;
     for number in 0..2 {
@@ -155,6 +155,7 @@ async fn a_volume_that_refuses_deletions_counts_as_copied_only_if_all_its_blobs_
     assert!(obstacle.contains("cannot be deleted") && !obstacle.contains("--force"), "{obstacle}");
     drop(lock);
     for _ in 0..2 {
+        clock.advance(Duration::from_secs(1));
         rebalance.1.command(Command::Start);
         rebalance.run().await;
     }
