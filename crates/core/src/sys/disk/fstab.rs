@@ -9,7 +9,7 @@ use super::resolve_links;
 /// The file systems that the system expects. The second field of a line is the mount point.
 const FSTAB: &str = "/etc/fstab";
 
-/// Describes the mount point at or above the directory for a new volume, if its disk is not mounted.
+/// Describes the mount point at or above the directory for a new volume or backup target, if its disk is not mounted.
 pub fn unmounted_disk(path: &Path) -> Option<String> {
     let point = bare_mount_point(&std::fs::read_to_string(FSTAB).ok()?, path)?;
     Some(format!("no disk is mounted at {}; mount it, or remove its line from {FSTAB}", point.display()))

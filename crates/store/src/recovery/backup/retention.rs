@@ -48,10 +48,8 @@ pub(super) fn kept(plan: &BackupPlan, backups: &[BackupManifest]) -> HashSet<usi
 /// Returns whether a backup is from a deployment that the writer of `newest` was neither restored nor copied from. The backups of
 /// that writer replace nothing in it, and cannot repair the later ones of that deployment.
 fn is_unrelated(backup: &BackupManifest, newest: &BackupManifest) -> bool {
-    let (origin, own) = (&backup.origin, &newest.origin);
-    !origin.deployment.is_empty()
-        && origin.deployment != own.deployment
-        && backup.key_fingerprint != newest.key_fingerprint
+    // A backup from before format 14 names no deployment, so its key alone decides.
+    backup.origin.deployment != newest.origin.deployment && backup.key_fingerprint != newest.key_fingerprint
 }
 
 /// Returns the position of the first backup of each group, for the first `count` groups.

@@ -44,8 +44,16 @@ fn the_last_complete_backup_of_each_deployment_stays() {
     backups[..5].iter_mut().for_each(|backup| backup.origin.omitted.extend([BlobId::from_bytes([0; 16])]));
     backups[10..].iter_mut().for_each(|backup| backup.origin.deployment = "other".to_owned());
     backups[20..].iter_mut().for_each(|backup| backup.origin.deployment.clear());
-    backups[30..].iter_mut().for_each(|backup| backup.key_fingerprint = 1);
-    assert_eq!(kept_with(Some(1), [0; 4], &backups), [0, 5, 10, 30]);
+    assert_eq!(kept_with(Some(1), [0; 4], &backups), [0, 5, 10]);
+}
+
+#[test]
+fn backups_without_a_deployment_expire_only_under_their_own_key() {
+    let mut backups = backups()[..6].to_vec();
+    backups[2..].iter_mut().for_each(|backup| backup.origin.deployment.clear());
+    assert_eq!(kept_with(Some(1), [0; 4], &backups), [0], "upgraded");
+    backups[2..].iter_mut().for_each(|backup| backup.key_fingerprint = 1);
+    assert_eq!(kept_with(Some(1), [0; 4], &backups), [0, 2, 3, 4, 5], "an empty server");
 }
 
 #[test]

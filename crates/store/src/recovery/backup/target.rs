@@ -27,6 +27,7 @@ use crate::sys::disk::RealDisk;
 use crate::sys::disk::read_file;
 use crate::sys::disk::replace_file;
 use crate::sys::disk::unmounted_branch;
+use crate::sys::disk::unmounted_disk;
 
 /// Maximum length of a folder's path or a URL in bytes.
 const LOCATION_BYTES_MAX: usize = 1024;
@@ -90,11 +91,21 @@ impl TargetFiles {
         })
     }
 
+    /// Refuses a folder at a mount point without its disk. A new repository there would fill the root file system, and vanish
+    /// when the disk is mounted.
+    pub(super) async fn check_mount_point(&self) -> Result<(), RecoveryError> {
+        self.check_folder(unmounted_disk).await
+    }
+
     /// Refuses a folder on a pool with an unmounted disk. That disk would hide the new files later, but not the deletions.
     pub(super) async fn check_mounted(&self) -> Result<(), RecoveryError> {
+        self.check_folder(unmounted_branch).await
+    }
+
+    async fn check_folder(&self, find_problem: fn(&Path) -> Option<String>) -> Result<(), RecoveryError> {
         let Self::Folder(root, threads) = self else { return Ok(()) };
         let path = root.clone();
-        let problem = threads.run(move || unmounted_branch(&path)).await?;
+        let problem = threads.run(move || find_problem(&path)).await?;
         problem.map_or(Ok(()), |problem| refuse(format!("{}: {problem}", root.display())))
     }
 
