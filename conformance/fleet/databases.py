@@ -47,6 +47,7 @@ from server import SECRET_KEY
 from server import Server
 from server import free_port
 
+BACKUP_ID = r"\d{8}T\d{6}-\d{3}Z"
 SETTING = "HOLDALL_ENGINES_DATABASES"
 VERSIONING = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 # All rows and counters that belong to buckets.
@@ -298,6 +299,8 @@ def slips(lab: Lab) -> None:
         ask(server, "DELETE", path)
     expect_failure(lab, "check", "different times", early)
     ask(server, "PUT", "/younger")
+    backup = f"{lab.folder}/backup"
+    [complete] = re.findall(BACKUP_ID, lab.succeed(["backup", "create", backup, "--keep-last", "1"], lab.through(server)))
     server.stop()
     expect_failure(lab, "database add fourth", "in use", {SETTING: f"{lab.settings[SETTING]},fourth={second}"})
     unprepared = lab.database.url.removesuffix(DATABASE) + "postgres"
@@ -309,6 +312,8 @@ def slips(lab: Lab) -> None:
     server = lab.server(late)
     ask(server, "PUT", "/younger/key")
     ask(server, "GET", f"/recovered-{adopted.partition('recovered-')[2][:16]}/key")
+    lab.succeed(["backup", "create", backup], lab.through(server))
+    expect(complete in lab.succeed(["backup", "list", backup]), "retention has deleted the last backup from before the restore")
     lab.objects.verify(client_of(server))
 
 

@@ -66,7 +66,7 @@ pub async fn give_up(
     lost: &LostBuckets,
     is_lost: &impl Fn(BucketId) -> bool,
 ) -> Result<(), Error> {
-    store.backups().begin_branch().await?;
+    store.begin_backup_branch().await?;
     if let Some((first, _)) = store.engines().shared_engines() {
         first.refresh_mark().await?;
         first

@@ -206,6 +206,8 @@ impl<'a> SharedEngineCalls<'a> {
             )));
         }
         if !databases.is_single() {
+            // The fencing tokens of backups are in the first database, and do not show that another one has gone back in time.
+            self.store.begin_backup_branch().await?;
             let ended = self.store.sharing().end_unbound_grants().await?;
             reconciled.extend((ended > 0).then(|| {
                 format!(

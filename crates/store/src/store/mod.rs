@@ -19,6 +19,7 @@
 pub(crate) mod archive;
 pub mod audit;
 pub mod authors;
+mod backup_branch;
 pub mod binding;
 pub(crate) mod blobs;
 mod bucket_cache;

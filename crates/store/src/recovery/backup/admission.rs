@@ -15,9 +15,7 @@ use super::parts::PARALLEL;
 use super::repository::Repository;
 use super::target::BackupTarget;
 use super::target::TargetFiles;
-use crate::meta::keys::SystemRow;
 use crate::meta::records::BackupPlan;
-use crate::meta::records::Cursor;
 use crate::meta::records::HoldCause;
 use crate::meta::records::SiteRole;
 use crate::recovery::Recovery as _;
@@ -44,10 +42,11 @@ impl Backups<'_> {
         known: Option<&BackupPlan>,
         BackupOptions { takes_over, confirms_disks, .. }: BackupOptions,
     ) -> Result<Repository, RecoveryError> {
-        self.check_outside(target).await?;
-        self.check_writable(target).await?;
         let machine = self.store.machine();
         let files = TargetFiles::new(target, self.store.machine().clock)?;
+        files.check_mount_point().await?;
+        self.check_outside(target).await?;
+        self.check_writable(target).await?;
         files.check_single().await?;
         if let Some(plan) = known.filter(|_| !confirms_disks) {
             files.check_pool(plan).await?;
@@ -135,28 +134,16 @@ impl Backups<'_> {
         let accepted = if is_elsewhere { fence.token } else { newest.origin.token };
         let (token, repeats) =
             (fence.advance(self.store, accepted).await?, is_repetition.then(|| newest.interval()));
-        let branch =
-            newest.origin.branch.saturating_add(plan.begins_branch.into()).max(self.least_branch().await?);
+        let branch = newest
+            .origin
+            .branch
+            .saturating_add(plan.begins_branch.into())
+            .max(self.store.least_backup_branch().await?);
         let includes_archived = plan.includes_archived;
         Ok((
             repository,
             BackupOrigin { deployment, branch, token, repeats, includes_archived, ..BackupOrigin::default() },
         ))
-    }
-
-    /// Makes every target keep its newest backup whatever its retention is, because the deployment is about to lose data.
-    pub(in crate::recovery) async fn begin_branch(self) -> Result<(), Error> {
-        // The branches in the targets are unknown here. A take-over adds one to them, so they stay below the seconds of the clock.
-        let now = u32::try_from(self.store.now().as_secs()).unwrap_or_default();
-        let branch = self.least_branch().await?.saturating_add(1).max(now);
-        self.store
-            .put_row(SystemRow::BackupBranch.row(), &Cursor { position: branch.to_be_bytes().into() })
-            .await
-    }
-
-    async fn least_branch(self) -> Result<u32, Error> {
-        let row = self.store.metadata.get::<Cursor>(&SystemRow::BackupBranch.row()).await?;
-        Ok(row.and_then(|row| row.record.position.try_into().ok()).map_or(0, u32::from_be_bytes))
     }
 
     /// Places a hold if a target that answers in time has a backup of a later state. Other problems are left to the next backup.
