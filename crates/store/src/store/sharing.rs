@@ -163,14 +163,14 @@ impl SharedPaths<'_> {
         let mut retry = self.store.commit_retry(&key);
         loop {
             retry.next_attempt().await?;
-            let (mut transaction, ending) =
+            let (mut transaction, mut ending) =
                 (Transaction::new(), self.readers_since(bucket, key, time).await?);
             let remove = |path: &mut SharedPath| {
                 path.links.retain(|id| !ending.links.contains(id));
                 path.shares.retain(|id| !ending.shares.contains(id));
             };
             self.edit(&mut transaction, (bucket, key), remove).await?;
-            self.move_rows(&mut transaction, &ending, None).await?;
+            self.move_rows(&mut transaction, (key, &mut ending), None).await?;
             if self.store.try_commit(transaction).await? {
                 return Ok(());
             }
@@ -351,19 +351,22 @@ impl SharedPaths<'_> {
         }
     }
 
-    /// Gives the rows of these links and shares the key of the heir, and deletes those that it does not take.
+    /// Gives the rows of the links and shares of the key `from` that of the heir, and deletes those that it does not take. Removes the ids
+    /// from the list whose rows have another key: a database that was restored to an earlier time can still list them.
     async fn move_rows(
         self,
         transaction: &mut Transaction,
-        path: &SharedPath,
+        (from, path): (&str, &mut SharedPath),
         heir: Option<GrantHeir<'_>>,
     ) -> Result<(), Error> {
         let key_for = |id: &str| heir.filter(|heir| heir.takes(path, id)).map(GrantHeir::key);
+        let mut foreign = Vec::new();
         for id in &path.links {
             let row = identity::share_link(id);
             let Some(link) = self.store.metadata.get::<ShareLink>(&row).await? else { continue };
             transaction.expect_unchanged(row.clone(), Some(link.revision));
             match key_for(id) {
+                _ if link.record.key != from => foreign.push(id.clone()),
                 Some(to) => transaction.put(row, &ShareLink { key: to.to_owned(), ..link.record }),
                 None => link.record.rows(id).into_iter().for_each(|row| transaction.delete(row)),
             }
@@ -373,10 +376,13 @@ impl SharedPaths<'_> {
             let Some(share) = self.store.metadata.get::<FileShare>(&row).await? else { continue };
             transaction.expect_unchanged(row.clone(), Some(share.revision));
             match key_for(id) {
+                _ if share.record.key != from => foreign.push(id.clone()),
                 Some(to) => transaction.put(row, &FileShare { key: to.to_owned(), ..share.record }),
                 None => transaction.delete(row),
             }
         }
+        path.links.retain(|id| !foreign.contains(id));
+        path.shares.retain(|id| !foreign.contains(id));
         Ok(())
     }
 
@@ -386,8 +392,8 @@ impl SharedPaths<'_> {
         (bucket, from): (BucketId, &str),
         heir: Option<GrantHeir<'_>>,
     ) -> Result<(), Error> {
-        let path = self.take(transaction, bucket, from).await?;
-        self.move_rows(transaction, &path, heir).await?;
+        let mut path = self.take(transaction, bucket, from).await?;
+        self.move_rows(transaction, (from, &mut path), heir).await?;
         if let Some(heir) = heir.filter(|_| path != SharedPath::default()) {
             let following =
                 |ids: &[String]| Vec::from_iter(ids.iter().filter(|id| heir.takes(&path, id)).cloned());
