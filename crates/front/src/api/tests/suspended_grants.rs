@@ -256,6 +256,22 @@ async fn a_folder_that_has_returned_takes_no_file_of_a_namesake_that_was_deleted
 }
 
 #[actix_rt::test]
+async fn a_folder_that_has_returned_takes_no_file_of_the_namesake_that_it_has_replaced() {
+    for has_versioning in [false, true] {
+        let server = Server::new();
+        let shared = Shared::with_versioning(&server, has_versioning).await.at("d/").await;
+        let before = moment(&server).await;
+        shared.task("delete", "d/").await;
+        shared.ada.put(&["d/private"]).await;
+        shared.task("delete", "d/private").await;
+        shared.ada.restore_to(before).await.unwrap();
+        let shared = shared.at("d/").await;
+        let reply = shared.ada.try_call("POST", "restore", json!({ "keys": ["d/private"] })).await;
+        assert_eq!(reply.0, 400, "{has_versioning}");
+    }
+}
+
+#[actix_rt::test]
 async fn a_folder_that_has_returned_takes_no_file_that_had_left_before_it_existed() {
     let server = Server::new();
     let shared = Shared::new(&server).await.at("d/").await;

@@ -298,7 +298,7 @@ impl Restores<'_> {
         };
         let (versioning, trash) = (target.versioning()?, self.store.trash());
         let latest = now.iter().max_by_key(|version| version.record.head.version.position());
-        let mut actions = plan::actions(&past, &now, versioning);
+        let mut actions = plan::actions(key, &past, &now, versioning);
         if actions.is_empty() {
             return Ok(KeyRestore::default());
         }

@@ -12,8 +12,10 @@ use crate::s3::object_lock::RetentionMode;
 use crate::s3::versioning::Versioning;
 use crate::store::Object;
 use crate::store::authors::client_metadata;
+use crate::store::sharing::is_folder;
 use crate::store::trash::entries::TrashEntry;
 use crate::store::trash::entries::with_metadata;
+use crate::store::trash::key_history::is_same_write;
 use crate::store::trash::undo::PastVersion;
 use crate::store::trash::undo::RestoreAction;
 
@@ -75,13 +77,27 @@ impl LaterChanges {
 }
 
 /// Returns the actions that give a key its versions `past`, oldest first. `now` are the versions that the key has in the target.
-pub(super) fn actions(past: &[PastVersion], now: &[Object], versioning: Versioning) -> Vec<RestoreAction> {
+pub(super) fn actions(
+    key: &str,
+    past: &[PastVersion],
+    now: &[Object],
+    versioning: Versioning,
+) -> Vec<RestoreAction> {
     let wanted = past.last().filter(|latest| !latest.record.head.is_delete_marker);
+    // The markers of all folders have the same content, but that of a later folder must not stay above the files of an earlier one.
+    let is_other_folder = |wanted: &records::Object, latest: &records::Object| {
+        is_folder(key)
+            && !is_same_write(wanted, latest)
+            && (versioning == Versioning::Never || follows_deletion(latest, now))
+    };
+    let is_in_place = |wanted: &records::Object, latest: &records::Object| {
+        has_same_content(wanted, latest) && !is_other_folder(wanted, latest)
+    };
     if versioning == Versioning::Never {
         return match (wanted, now.first()) {
             (None, None) => Vec::new(),
             (None, Some(_)) => vec![RestoreAction::Delete],
-            (Some(wanted), Some(now)) if has_same_content(&wanted.record, &now.record) => {
+            (Some(wanted), Some(now)) if is_in_place(&wanted.record, &now.record) => {
                 update(now, &wanted.record).map(RestoreAction::Update).into_iter().collect()
             }
             (Some(wanted), _) => vec![RestoreAction::PutBack(wanted.clone())],
@@ -113,10 +129,17 @@ pub(super) fn actions(past: &[PastVersion], now: &[Object], versioning: Versioni
         (None, None) => {}
         (None, Some(_)) => actions.push(RestoreAction::Delete),
         (Some(wanted), Some(latest))
-            if has_same_content(&wanted.record, latest) && has_same_access(&wanted.record, latest) => {}
+            if is_in_place(&wanted.record, latest) && has_same_access(&wanted.record, latest) => {}
         (Some(wanted), _) => actions.extend(make_latest(wanted, &after)),
     }
     actions
+}
+
+/// Returns whether the version before this one is a delete marker.
+fn follows_deletion(version: &records::Object, all: &[Object]) -> bool {
+    let heads = all.iter().map(|other| &other.record.head);
+    let earlier = heads.filter(|other| other.version.position() < version.head.version.position());
+    earlier.max_by_key(|other| other.version.position()).is_some_and(|last| last.is_delete_marker)
 }
 
 /// Returns the actions that make an earlier version the latest of `all`. An archived one can be copied only from the trash, so the delete
