@@ -114,3 +114,19 @@ async fn a_folder_with_a_lost_file_replaces_no_folder() {
         assert_eq!(server.send("GET", "/bkt/good/k", &[], b"").await.text(), "sound");
     }
 }
+
+#[actix_rt::test]
+async fn the_bin_keeps_a_lost_file_and_names_it() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1 << 24).await;
+    ada.put(&["d/sound"]).await;
+    assert_eq!(ada.save("d/lost", LARGE as u64).await, 200);
+    ada.call("POST", "delete", json!({ "keys": ["d/"] })).await;
+    for (_, name, path) in server.fixture.part_files() {
+        std::fs::write(path, "damaged").unwrap();
+        server.fixture.repair_as_suspect(name.blob).await;
+    }
+    let (_, task) = ada.try_call("POST", "restore", json!({ "keys": ["d/"] })).await;
+    assert_eq!(task["failures"], json!(["d/lost"]), "{task}");
+    assert_eq!(ada.keys("d/").await, ["d/sound"]);
+}

@@ -45,6 +45,8 @@ use crate::store::transfer::blob::read_whole;
 pub(crate) const DAMAGED: &str =
     "its content is damaged; to restore it anyway, first rename or delete the current object";
 
+const LOST: &str = "its content is damaged on the server; ask an administrator";
+
 const WOULD_BE_LOST: &str =
     "the trash is off, so the current object would be lost; `holdall bucket trash` turns it on";
 
@@ -243,7 +245,7 @@ impl Trash<'_> {
     }
 
     /// Makes the content of an entry the object of a key. With versioning, it becomes a new version. Retrieved content is archived
-    /// again. A refusal has its reason.
+    /// again. Lost content is refused, because the callers cannot report that it has returned unreadable. A refusal has its reason.
     pub async fn put_back_as(
         self,
         bucket: &Bucket,
@@ -251,6 +253,9 @@ impl Trash<'_> {
         (entry, mut retrieved): (&Object, Option<RetrievedParts>),
         sender: &TaskSender,
     ) -> Result<(), UpdateError<String>> {
+        if retrieved.is_none() && Box::pin(self.has_lost_content(&entry.record)).await? {
+            return Err(UpdateError::Refused(LOST.to_owned()));
+        }
         let mut past = PastVersion::of(entry);
         past.record.body.archived.take_if(|_| retrieved.is_some());
         let action = match bucket.record.versioning().map_err(Error::from)? {

@@ -322,7 +322,7 @@ export default {
     failed_move: ({ number }) => `${many(number, 'file was', 'files were')} not moved. Check the free space and the names, and try again.`,
     failed_copy: ({ number }) => `${many(number, 'file was', 'files were')} not copied. Check the free space and the names, and try again.`,
     failed_delete: ({ number }) => `${many(number, 'file was', 'files were')} not deleted. Try again, or ask an administrator.`,
-    failed_restore: ({ number }) => `${many(number, 'file was', 'files were')} not restored. Rename what has the same name now, or make room, and try again.`,
+    failed_restore: ({ number }) => `${many(number, 'file was', 'files were')} not restored. Rename what has the same name now, or make room, and try again. If that does not help, the content may be damaged: ask an administrator.`,
     unanswered: 'The server cannot be reached. It may finish this all the same. The list shows the result as soon as it answers.',
     answersAgain: 'The server answers again. If your change is not in the list, repeat it.',
   },

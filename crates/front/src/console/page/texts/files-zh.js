@@ -319,7 +319,7 @@ export default {
     failed_move: ({ number }) => `${format(number)} 个文件未能移动。请检查剩余空间和名称后重试。`,
     failed_copy: ({ number }) => `${format(number)} 个文件未能复制。请检查剩余空间和名称后重试。`,
     failed_delete: ({ number }) => `${format(number)} 个文件未能删除。请重试或联系管理员。`,
-    failed_restore: ({ number }) => `${format(number)} 个文件未能恢复。请重命名现有的同名文件或腾出空间后重试。`,
+    failed_restore: ({ number }) => `${format(number)} 个文件未能恢复。请重命名现有的同名文件或腾出空间后重试。如果仍然失败，文件内容可能已损坏，请联系管理员。`,
     unanswered: '无法连接服务器。此操作仍可能完成。连接恢复后，列表会显示结果。',
     answersAgain: '连接已恢复。如果列表中没有您的更改，请重新操作。',
   },

@@ -44,6 +44,7 @@ export default {
       `${isCut ? ' Only the first files were counted.' : ''} To undo this, restore to the present time.`,
     restoreKept: ({ kept }) => `Files that were skipped, because someone changed them during the restore: ${format(kept)}.`,
     restoreExpiring: ({ expiring }) => `Restored files that a lifecycle rule can delete again within a day: ${format(expiring)}.`,
+    restoreDamaged: ({ damaged }) => `Restored files that cannot be read, because their content is lost: ${format(damaged)}.`,
     restoring: 'The restore has begun. It continues if you close the page.',
     notRestored: 'Not everything was restored. Administration, Trash says why.',
   },

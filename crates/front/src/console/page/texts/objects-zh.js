@@ -44,6 +44,7 @@ export default {
       `${isCut ? '仅统计了前一部分文件。' : ''}如需撤销，请再恢复到现在的时间。`,
     restoreKept: ({ kept }) => `${format(kept)} 个文件在恢复期间被更改，已跳过。`,
     restoreExpiring: ({ expiring }) => `${format(expiring)} 个恢复的文件可能在一天内被生命周期规则再次删除。`,
+    restoreDamaged: ({ damaged }) => `${format(damaged)} 个恢复的文件因内容丢失而无法读取。`,
     restoring: '已开始恢复。关闭页面后仍会继续。',
     notRestored: '部分文件未能恢复。原因见“管理”中的“回收站”。',
   },

@@ -40,9 +40,9 @@ function restoreBucket(trash, reload) {
 /** @param {any} restore */
 const describeRestore = restore => html`<li class="entry" key=${restore.id}>
   <div class="grow">
-    <b>${restore.bucket}</b> <span class=${`badge ${restore.state === 'failed' ? 'warning' : ''}`}>${words(`restore_${restore.state}`)}</span><br />
+    <b>${restore.bucket}</b> <span class=${`badge ${restore.state === 'failed' || restore.damaged > 0 ? 'warning' : ''}`}>${words(`restore_${restore.state}`)}</span><br />
     <small><${Time} date=${restore.started} /> · ${words('restoredSoFar', { number: count(restore.counts.restored) })}</small>
-    ${each([restore.error, ...restore.failures.slice(0, 3)], text => text && html`<p class="problem">${text}</p>`)}
+    ${each([restore.error, restore.damaged > 0 && words('restoredDamaged', { number: count(restore.damaged) }), ...restore.failures.slice(0, 3)], text => text && html`<p class="problem">${text}</p>`)}
   </div>
 </li>`;
 
@@ -92,6 +92,9 @@ function BucketList({ prefix, labelOf }) {
     ${recent.length > 0 && html`<h2>${words('restores')}</h2><ul class="list">${each(recent, describeRestore)}</ul>`}`;
 }
 
+/** Returns the name of the text that reports a restored entry. @param {any} entry */
+const outcomeOf = entry => (entry.damaged ? 'entryDamaged' : entry.expiring ? 'entryExpiring' : 'restore_done');
+
 /** @param {{ bucket: string, prefix: string, isDeleted: boolean }} properties */
 function Entries({ bucket, prefix, isDeleted }) {
   const path = `buckets/${encodeURIComponent(bucket)}/trash`;
@@ -100,7 +103,7 @@ function Entries({ bucket, prefix, isDeleted }) {
   /** @param {any} entry */
   const restore = async ({ key, id, metadata_only }) => {
     if (!(await confirm({ title: words('restoreOf', { name: key }), text: words(metadata_only ? 'metadataOnly' : 'restoreEntryText'), submit: words('restore') }))) return;
-    change.run(() => admin('POST', `${path}/restore`, { key, id }).then(() => notify(words('restore_done'))));
+    change.run(() => admin('POST', `${path}/restore`, { key, id }).then(entry => notify(words(outcomeOf(entry)))));
   };
   /** @type {{ title: string, cell: (entry: any) => any, isNumber?: boolean }[]} */
   const columns = [

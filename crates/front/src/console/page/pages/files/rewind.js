@@ -51,15 +51,23 @@ function Earlier({ bucket, folder, time, go }) {
 
 /** What a restore would do. @param {string} bucket @param {{ to: string, prefix: string }} request */
 async function preview(bucket, request) {
-  const sums = { restored: 0, removed: 0, failed: 0, expiring: 0, isCut: false };
+  const sums = { restored: 0, removed: 0, failed: 0, expiring: 0, damaged: 0, isCut: false };
   for (let pages = 0, after; pages === 0 || (after && pages < PREVIEWED_MAX); pages++) {
-    const { counts, expiring, next } = await admin('POST', `buckets/${bucket}/restore-preview`, { ...request, after });
+    const { counts, expiring, damaged, next } = await admin('POST', `buckets/${bucket}/restore-preview`, { ...request, after });
     for (const name of /** @type {const} */ (['restored', 'removed', 'failed'])) sums[name] += counts[name];
     sums.expiring += expiring;
+    sums.damaged += damaged;
     [after, sums.isCut] = [next, Boolean(next)];
   }
   return sums;
 }
+
+/** Returns the warnings for a restore or its preview. @param {any} restore */
+const warningsOf = restore => [
+  restore.damaged && t('objects.restoreDamaged', restore),
+  restore.kept && t('objects.restoreKept', restore),
+  restore.expiring && t('objects.restoreExpiring', restore),
+].filter(Boolean);
 
 /** Says how a restore has ended. @param {any} restore */
 async function follow(restore) {
@@ -68,9 +76,8 @@ async function follow(restore) {
     restore = await admin('GET', `restores/${restore.id}`);
   }
   filesChanged();
-  notify(t(restore.state === 'done' && restore.counts.failed === 0 ? 'files.restored' : 'objects.notRestored'));
-  if (restore.kept) notify(t('objects.restoreKept', restore));
-  if (restore.expiring) notify(t('objects.restoreExpiring', restore));
+  notify(t(restore.state === 'done' && restore.counts.failed === 0 && !restore.damaged ? 'files.restored' : 'objects.notRestored'));
+  for (const warning of warningsOf(restore)) notify(warning);
 }
 
 /** @param {{ place: import('./actions.js').Place, close: () => void }} properties */
@@ -81,7 +88,7 @@ export function Rewind({ place: { bucket, prefix, isVersioned }, close }) {
   const restore = async () => {
     const request = { to: time, prefix: folder };
     const sums = await preview(bucket, request);
-    const text = t('objects.restoreText', sums) + (sums.expiring ? ` ${t('objects.restoreExpiring', sums)}` : '');
+    const text = [t('objects.restoreText', sums), ...warningsOf(sums)].join(' ');
     if (!(await confirm({ title: t('objects.restoreTitle', { path, time: dateTime(time) }), text, submit: t('files.restore'), isDangerous: true }))) return;
     const started = await admin('POST', `buckets/${bucket}/restores`, request);
     close();
