@@ -113,7 +113,8 @@ pub(crate) fn migrate_to_volumes(
     copied.map_err(|error| match error {
         MigrationError::Refused(reason) => Error::Other(reason),
         MigrationError::Store(error) => Error::Other(format!(
-            "{error}; run the command again to continue, after `holdall check` if a part is damaged"
+            "{error}; run the command again to continue. If a part is damaged, first delete the object that `holdall check` names, \
+             also from the trash"
         )),
     })
 }

@@ -133,6 +133,11 @@ impl Databases {
         let Ok(number) = u8::try_from(map.databases.len()) else {
             return refuse("255 databases were added, which is the limit");
         };
+        if self.first().outgoing().await?.is_some() {
+            return refuse(
+                "a migration to volumes is unfinished; finish it, or run `holdall migrate --cancel`",
+            );
+        }
         self.further(name)?;
         let id = self.initialise(name, number).await.map_err(|error| error.in_database(name))?;
         let add = |map: &mut BucketMap| {
