@@ -106,7 +106,7 @@ pub struct EntityEntry {
     /// Time of the user's last revocation, which states that the password is newer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub renewed_after: Option<String>,
-    /// Digest with which an export states that the user had this password.
+    /// Digest with which an export identifies the user, and its password if the entry has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exported: Option<String>,
     /// Bucket of the home folder that a user gets if it has none.

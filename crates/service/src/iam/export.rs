@@ -180,6 +180,7 @@ impl IamService {
         let mut entry = entity(account, (user.name, user.path), user.policies);
         (entry.groups, entry.boundary, entry.tags) =
             (user.groups, user.boundary, user.tags.into_iter().collect());
+        entry.exported = Some(self.holder_export_digest(&user.id, &entry.name));
         entry.chosen_name = profile.has_chosen_name.then_some(true);
         entry.disabled = user.is_disabled.then_some(true);
         (entry.home, entry.home_quota) =

@@ -328,3 +328,16 @@ async fn an_export_restores_a_deleted_password_only_on_request_or_in_another_dep
         assert!(server.password_session("Ann", PASSWORD).await.is_some(), "{change}");
     }
 }
+
+#[actix_rt::test]
+async fn an_export_gives_nothing_of_a_deleted_user_to_the_next_one_with_its_name() {
+    let server = Server::with_file().await;
+    server.apply(reader("ann", &Value::Null)).await.unwrap();
+    let file = json!({ "user": server.exported().await["user"] });
+    server.remove_person("ann").await;
+    server.join(&json!({ "home": false, "name": "ann" }), "ann").await;
+    let before = server.exported().await;
+    let refusal = server.apply(file).await.unwrap_err();
+    assert!(format!("{refusal:?}").contains("an earlier user"), "{refusal:?}");
+    assert_eq!(server.exported().await, before);
+}

@@ -110,6 +110,7 @@ impl SetupRun<'_> {
             Some(current) => {
                 self.refuse_namesake((account, &name), &current, wanted).await?;
                 self.refuse_other_home((account, &name), wanted).await?;
+                self.refuse_successor((account, &name), &current, wanted).await?;
                 current
             }
             None => {
@@ -240,6 +241,34 @@ impl SetupRun<'_> {
             "A person has registered the name {name}. If the file means this person, {remedy}. Otherwise rename or delete that user."
         );
         Err(Error::with(ErrorCode::EntityAlreadyExists, message))
+    }
+
+    /// Refuses the exported entry of a user who was deleted or renamed, if it would change the permissions of another person with that name.
+    async fn refuse_successor(
+        &self,
+        (account, name): (AccountId, &Name),
+        user: &records::User,
+        wanted: &EntityEntry,
+    ) -> Result<(), Error> {
+        let Some(exported) = &wanted.exported else { return Ok(()) };
+        if !self.service.iam().is_of_predecessor(exported, user).await?
+            || self.is_unused(account, name).await?
+        {
+            return Ok(());
+        }
+        let home = login_profile::overview(&self.call("iam:GetLoginProfile", account)?, name).await?.home;
+        let is_harmless = match &wanted.home {
+            // The same file has recreated the user.
+            Some(wanted) => home.is_some_and(|home| home.bucket == *wanted),
+            None => home.is_none() && gives_nothing_new(account, wanted, user),
+        };
+        let message = || {
+            format!(
+                "The entry is of an earlier user with the name {name}, who was deleted or renamed. If the present one is the same person, \
+             remove `exported` from the entry. Otherwise remove the entry."
+            )
+        };
+        is_harmless.ok_or_else(|| Error::with(ErrorCode::EntityAlreadyExists, message()))
     }
 
     /// Refuses an entry that names another home than the user has. Its policies would open that one, and close the user's own.
