@@ -200,19 +200,11 @@ async fn may_give(
     input: &InvitationInput,
     default_quota: Option<u64>,
 ) -> Result<bool, Error> {
-    let Some((identity, permissions)) = service.load_task_origin(creator).await? else { return Ok(false) };
-    let context = RequestContext {
-        identity: &identity,
-        permissions: &permissions,
-        is_secure: creator.is_secure,
-        ..service.operator("CheckInvitation", creator.address)
+    let authorize = async |call: &IamContext<'_>| {
+        input.home.map_or(Ok(()), |quota| call.authorize_new_home(quota, default_quota))?;
+        authorize_gifts(call, input).await.map(drop)
     };
-    let call = IamContext::new(service, &context, "iam:CreateUser")?;
-    let home = input.home.map_or(Ok(()), |quota| call.authorize_new_home(quota, default_quota));
-    match home.and(authorize_gifts(&call, input).await) {
-        Err(error) if matches!(error.code, ErrorCode::AccessDenied | ErrorCode::NoSuchEntity) => Ok(false),
-        outcome => outcome.map(|_| true),
-    }
+    service.authorizes_again(creator, ("CheckInvitation", "iam:CreateUser"), authorize).await
 }
 
 /// Returns the input that an invitation was created with.

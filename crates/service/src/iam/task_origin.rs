@@ -6,12 +6,14 @@ use super::Error;
 use super::IamService;
 use super::RequestContext;
 use super::caller_cache::LookupError;
+use super::context::IamContext;
 use super::load_caller::LoadedCaller;
 use crate::base::AccountId;
 use crate::base::Caller;
 use crate::base::Identity;
 use crate::base::Principal;
 use crate::policy::PrincipalPolicies;
+use crate::s3::error_code::ErrorCode;
 use crate::store::identity_keys;
 use crate::store::records::TaskOrigin;
 use crate::store::records::User;
@@ -66,6 +68,29 @@ impl IamService {
             }
         };
         Ok(sender.map(|sender| (Identity::Authenticated(Arc::new(sender.caller)), sender.policies)))
+    }
+
+    /// Returns whether the sender of stored work would be authorized for it now, from the same address. `request` names the check in
+    /// the audit log.
+    pub(super) async fn authorizes_again(
+        &self,
+        origin: &TaskOrigin,
+        (request, action): (&'static str, &'static str),
+        authorize: impl AsyncFnOnce(&IamContext<'_>) -> Result<(), Error>,
+    ) -> Result<bool, Error> {
+        let Some((identity, permissions)) = self.load_task_origin(origin).await? else { return Ok(false) };
+        let context = RequestContext {
+            identity: &identity,
+            permissions: &permissions,
+            is_secure: origin.is_secure,
+            ..self.operator(request, origin.address)
+        };
+        match authorize(&IamContext::new(self, &context, action)?).await {
+            Err(error) if matches!(error.code, ErrorCode::AccessDenied | ErrorCode::NoSuchEntity) => {
+                Ok(false)
+            }
+            outcome => outcome.map(|()| true),
+        }
     }
 
     /// Returns the name of the user with this unique id, which once had the name `known`.

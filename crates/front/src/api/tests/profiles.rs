@@ -108,6 +108,18 @@ async fn a_reset_works_once_ends_sessions_and_keeps_the_second_factor() {
 }
 
 #[actix_rt::test]
+async fn a_reset_link_works_only_while_its_creator_may_set_the_password() {
+    let server = Server::new();
+    server.registered("ada", 1000).await;
+    let dan = server.user("dan", "iam:UpdateLoginProfile").await;
+    let (_, link) = server.api(Some(&dan), "POST", "users/reset-link", &json!({ "user": "ada" })).await;
+    assert_eq!(server.api(None, "POST", "reset-password", &json!({ "token": link["token"] })).await.0, 200);
+    server.administer("DeleteUserPolicy", &[("UserName", "dan"), ("PolicyName", "p")]).await;
+    let reset = json!({ "token": link["token"], "password": "Second-pass2" });
+    assert_eq!(server.api(None, "POST", "reset-password", &reset).await.0, 404);
+}
+
+#[actix_rt::test]
 async fn a_person_cannot_administer_other_people() {
     let server = Server::new();
     let (ada, _bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);

@@ -25,6 +25,7 @@ use crate::iam::login_profile;
 use crate::iam::password_policy;
 use crate::s3::error_code::ErrorCode;
 use crate::store::records::Password;
+use crate::store::records::TaskOrigin;
 use crate::store::records::UserProfile;
 use crate::sys::timer;
 
@@ -41,7 +42,10 @@ const BY_ADMINISTRATOR: Duration = Duration::from_secs(24 * 60 * 60);
 #[derive(Serialize, Deserialize)]
 enum ResetOrigin {
     Mail(String),
+    /// The permission came from a session, and cannot be checked without it.
     Administrator(Lineage),
+    /// A user or role whose policies must go on allowing the link.
+    Authorized(Box<TaskOrigin>),
 }
 
 /// Returns the token of a link for a user, and its end. The caller must be allowed to set the password.
@@ -52,11 +56,22 @@ pub async fn link(call: &IamContext<'_>, name: &Name) -> Result<(String, Timesta
         || Error::with(ErrorCode::InvalidInput, "Only an enabled user who has a password can reset it.");
     let password = login.password.filter(|_| !user.is_disabled).ok_or_else(missing)?;
     call.context.entry("console:CreateResetLink", &user.arn(call.account)).changed();
-    let origin = ResetOrigin::Administrator(lineage::with_principal(call.lineage(), call.caller).lasting());
+    let lineage = lineage::with_principal(call.lineage(), call.caller).lasting();
+    let creator = TaskOrigin { lineage, ..call.service.task_origin(call.context, call.caller) };
+    let origin = match creator.checks_policies && Box::pin(may_reset(call.service, &creator, name)).await? {
+        true => ResetOrigin::Authorized(Box::new(creator)),
+        false => ResetOrigin::Administrator(creator.lineage),
+    };
     let (content, expires) =
         ((lineage::fingerprint(&password.hash), origin), call.service.clock.now().plus(BY_ADMINISTRATOR));
     let token = UserToken { account: call.account, name: user.name, id: user.id, expires, content };
     Ok((call.service.seal_user_token(RESET, &token), expires))
+}
+
+/// Returns whether the creator of a link could create it now.
+async fn may_reset(service: &IamService, creator: &TaskOrigin, name: &Name) -> Result<bool, Error> {
+    let authorize = async |call: &IamContext<'_>| login::find(&mut call.begin(), name).await.map(drop);
+    service.authorizes_again(creator, ("CheckResetLink", "iam:UpdateLoginProfile"), authorize).await
 }
 
 impl IamService {
@@ -105,6 +120,10 @@ impl IamService {
             match &origin {
                 ResetOrigin::Administrator(lineage) => {
                     _ = self.check_lineage(lineage).await?.ok_or_else(token::ended)?
+                }
+                ResetOrigin::Authorized(creator) => {
+                    let name = Name::existing(own_user(call)?.0, Name::LONG).ok_or_else(token::ended)?;
+                    Box::pin(may_reset(self, creator, &name)).await?.ok_or_else(token::ended)?
                 }
                 ResetOrigin::Mail(address) => authorize_by_mail(call, address, &old).await?,
             }
