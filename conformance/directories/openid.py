@@ -267,6 +267,49 @@ def later_tokens(company: Company) -> None:
     equal(site.writable(key, "home/bea"), [], "after a token without policies")
 
 
+@check("an older token gives its policies to its session, but not to access keys")
+def older_tokens(company: Company) -> None:
+    site = company.site
+    older = company.provider.token(sub="pat", policy="red", iat=int(time.time()) - 60)
+    key = site.new_key(assume(site, older))
+    assume(site, company.provider.token(sub="pat", policy="blue"))
+    equal([site.writable(keys, "red", "blue") for keys in (assume(site, older), key)], [["red"], ["blue"]])
+
+
+@check("user revoke ends earlier tokens, and what a sign-in has created for others or through a role")
+def revoked(company: Company) -> None:
+    site, iam = company.site, company.site.client("iam")
+    everything = policy({"Effect": "Allow", "Action": "*", "Resource": "*"})
+    arn = iam.create_policy(PolicyName="all", PolicyDocument=everything)["Policy"]["Arn"]
+    trust = policy({"Effect": "Allow", "Principal": {"AWS": arn.split(":")[4]}, "Action": "sts:AssumeRole"})
+    role = iam.create_role(RoleName="operator", AssumeRolePolicyDocument=trust)["Role"]["Arn"]
+    iam.attach_role_policy(RoleName="operator", PolicyArn=arn)
+    iam.create_user(UserName="victim")
+    iam.create_login_profile(UserName="victim", Password="First-pass1")
+    site.client("s3").put_object(Bucket="photos", Key="private", Body=b"")
+
+    def create(token: str) -> Callable[[], list[bool]]:
+        keys = assume(site, token)
+        assumed = site.client("sts", keys).assume_role(RoleArn=role, RoleSessionName="own")["Credentials"]
+        as_role = (assumed["AccessKeyId"], assumed["SecretAccessKey"], assumed["SessionToken"])
+        link = site.console("share-links", {"bucket": "photos", "key": "private", "access": "read"}, as_role)
+        reset = site.console("users/reset-link", {"user": "victim"}, keys)
+        calls = {"share-links-open": link, "reset-password": reset}
+        return lambda: [site.signed("POST", f"http://{site.console_address}/-/api/{name}", None,
+                                    json.dumps({"token": made["token"]}).encode())[0] == 200 for name, made in calls.items()]
+
+    stolen = company.provider.token(sub="olga", preferred_username="olga", policy="all")
+    works = create(stolen)
+    site.console("sessions", None, assume(site, stolen), "DELETE")
+    equal(works(), [True, True], "after a sign-out")
+    user = urllib.parse.quote(site.users("/openid/")["olga"], safe="")
+    site.signed("DELETE", f"http://127.0.0.1:{site.server.admin_port}/admin/v1/users/{user}?only_access=true", ROOT)
+    equal(works(), [False, False], "after the revocation")
+    true("was revoked" in refusal(assume, site, stolen), "the earlier token")
+    later = company.provider.token(sub="olga", preferred_username="olga", policy="all", iat=int(time.time()) + 1)
+    equal((create(later)(), works()), ([True, True], [False, False]), "after a new sign-in")
+
+
 @check("the server redeems the codes of the console with the client secret")
 def console(company: Company) -> None:
     site, provider = company.site, company.provider

@@ -144,7 +144,7 @@ class Holdall(Site):
         if keys:
             S3SigV4Auth(Credentials(*keys), "s3", "us-east-1").add_auth(request)
         status, _, answer = http(method, url, body or None, dict(request.headers))
-        return status, json.loads(answer)
+        return status, json.loads(answer or "null")
 
     def console(self, call: str, document: object = None, keys: Keys | None = None, method: str = "POST") -> Any:
         """Sends a call of the console."""

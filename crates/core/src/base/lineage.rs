@@ -38,6 +38,8 @@ pub enum CredentialSource {
     /// The shares that allowed a recipient or member to create a link. One of `ids` must still exist. `others` would have allowed
     /// it elsewhere in the bucket, and do so if its file moves there.
     Shares { ids: Vec<String>, others: Vec<String> },
+    /// The lasting form of a [`Self::SignIn`] through a directory or provider. Only a revocation of the user ends it.
+    ExternalSignIn { user: String, ended_sessions: u32 },
 }
 
 /// Kind of an entity in a [`CredentialSource`].
@@ -91,7 +93,13 @@ impl Lineage {
     #[must_use]
     #[doc(hidden)]
     pub fn lasting(self) -> Self {
+        let has_secret = self.sources.iter().any(|source| {
+            matches!(source, CredentialSource::Password { .. } | CredentialSource::AccessKey { .. })
+        });
         let lasting = self.sources.into_iter().filter_map(|source| match source {
+            CredentialSource::SignIn { user, ended_sessions, .. } if !has_secret => {
+                Some(CredentialSource::ExternalSignIn { user, ended_sessions })
+            }
             CredentialSource::SignIn { .. } => None,
             CredentialSource::AccessKey { id, fingerprint, .. } => {
                 Some(CredentialSource::AccessKey { id, fingerprint, generation: None })

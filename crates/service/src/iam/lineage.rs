@@ -155,6 +155,9 @@ impl IamService {
             CredentialSource::SignIn { account, user, ended_sessions } => {
                 login(*account, user).await?.unwrap_or_default().ended_sessions == *ended_sessions
             }
+            CredentialSource::ExternalSignIn { user, ended_sessions } => {
+                self.credential_state(&identity_keys::user_state(user)).await?.generation <= *ended_sessions
+            }
             CredentialSource::Entity { account, kind, name, id } => {
                 self.entity_id(*account, *kind, name).await?.as_ref() == Some(id)
             }

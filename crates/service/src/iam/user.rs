@@ -223,6 +223,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
         }
         transaction.delete(identity_keys::login(account, &user.id));
         if let Some(key) = external::row_key(&user.id) {
+            transaction.delete(identity_keys::user_state(&user.id));
             external::claim_index::delete_person(transaction, key).await?;
         }
         let links = share_link::delete_all(transaction, &user, None).await?;

@@ -273,6 +273,11 @@ pub fn import_origin(kind: &str, name: &str) -> RowKey {
     SystemRow::ImportOrigin.key(format_args!("{kind}/{name}"))
 }
 
+/// Returns the key of the last revocation of a user of a directory or provider, by its unique id.
+pub fn user_state(user_id: &str) -> RowKey {
+    SystemRow::UserState.key(user_id)
+}
+
 /// Returns the key of a user name whose credentials were revoked after a leak. The row outlasts the user.
 pub fn compromised_user(account: AccountId, name: &str) -> RowKey {
     SystemRow::Compromise.key(format_args!("user/{account}/{}", name.to_ascii_lowercase()))

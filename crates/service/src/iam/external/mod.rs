@@ -22,6 +22,7 @@ mod outage;
 mod provider;
 mod provider_groups;
 mod rights;
+mod token_order;
 mod user;
 
 use std::collections::BTreeMap;

@@ -18,6 +18,7 @@ use super::provider::OpenIdProvider;
 use super::provider::unreachable;
 use super::rights::FIXED_KEY;
 use super::rights::POLICY_KEY;
+use super::token_order::RightsChange;
 use super::user::NewSession;
 use super::user::PersonFacts;
 use super::user::PersonId;
@@ -231,19 +232,42 @@ async fn start_session(
     let name = text("preferred_username").or(text("email")).unwrap_or(&claims.subject);
     let id = serde_json::json!([text("iss"), provider.settings.client_id, claims.subject]);
     let person = PersonId::new(SourceKind::Provider, &id.to_string());
+    let refuse_revoked = async || match Box::pin(service.is_revoked_token(&person, claims)).await? {
+        true => Err(refuse(
+            context,
+            name,
+            "The user was revoked after this token was issued. Get a new token.".to_owned(),
+        )),
+        false => Ok(()),
+    };
+    refuse_revoked().await?;
     let mut keys = claims.condition_keys(JWT);
     let is_passing = |key: &str| key.split_once(':').is_some_and(|(_, name)| PASSING_CLAIMS.contains(&name));
     let mut lasting: Tags = keys.iter().filter(|(key, _)| !is_passing(key)).cloned().collect();
     let before = service.record::<ExternalUser>(&person.key()).await?;
-    if let Some(before) = &before
-        && !Box::pin(service.carry_over_groups(before, claims, &mut lasting)).await?
-    {
+    let has_other_groups = match &before {
+        Some(before) => Box::pin(service.carry_over_groups(before, claims, &mut lasting)).await?,
+        None => false,
+    };
+    let last_change = RightsChange::of(before.as_ref(), service.clock.now());
+    let newer = before.as_ref().filter(|_| last_change.is_after(claims));
+    if has_other_groups && newer.is_some() {
         return Err(refuse(context, name, "A newer token had other groups. Get a new token.".to_owned()));
     }
     let (policies, refusal) = policies_for(service, provider, claims, &lasting).await?;
+    let is_change = has_other_groups || before.as_ref().is_none_or(|before| before.policies != policies);
+    lasting.extend(last_change.claim(claims, is_change));
+    // An outdated token gives its policies to its own session, but not to the person's access keys and links.
+    let (lasting, stored) =
+        newer.map_or((lasting, policies.clone()), |row| (row.claims.clone(), row.policies.clone()));
     let display_name = text("name").unwrap_or_default().to_owned();
-    let facts =
-        PersonFacts { source: provider.source(), display_name, claims: lasting, policies, is_gone: false };
+    let facts = PersonFacts {
+        source: provider.source(),
+        display_name,
+        claims: lasting,
+        policies: stored,
+        is_gone: false,
+    };
     if let Some(message) = refusal {
         // The access keys of a person who has lost all policies must lose them too.
         if service.user_of(&person).await?.is_some() {
@@ -253,9 +277,11 @@ async fn start_session(
     }
     let user = service.record_sign_in((&person, name), &facts, before.as_ref(), true).await?;
     keys.push((FIXED_KEY.to_owned(), String::new()));
-    keys.extend(facts.policies.into_iter().map(|policy| (POLICY_KEY.to_owned(), policy)));
+    keys.extend(policies.into_iter().map(|policy| (POLICY_KEY.to_owned(), policy)));
     let new = NewSession { action: "sts:AssumeRoleWithWebIdentity", request, default_length, claims: keys };
-    service.start_external_session(context, &user, Some(new)).await
+    let session = service.start_external_session(context, &user, Some(new)).await?;
+    // A revocation since the first check has not ended this session.
+    refuse_revoked().await.map(|()| session)
 }
 
 /// Returns the names in a token that are names of policies, and the reason if the person gets neither a policy nor a team

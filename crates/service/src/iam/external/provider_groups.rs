@@ -21,9 +21,6 @@ const CLAIM: &str = "groups";
 /// The same as a condition key.
 pub(super) const CLAIM_KEY: &str = "jwt:groups";
 
-/// Claim with the `iat` of the last token that has changed the memberships.
-const CHANGED_KEY: &str = "holdall:GroupsChanged";
-
 /// Returns the key of a group among the mapped groups. No distinguished name begins like it.
 fn key(client_id: &str, name: &str) -> String {
     format!("/{}/{client_id}/{name}", client_id.len())
@@ -58,8 +55,7 @@ fn lists_groups(token: &Claims) -> bool {
 }
 
 impl IamService {
-    /// Adds to the claims from a token what must outlast those of earlier ones. Returns `false` if the token is older than a change of
-    /// the memberships, and would undo it.
+    /// Adds to the claims from a token what must outlast those of earlier ones. Returns whether they change the memberships.
     pub(super) async fn carry_over_groups(
         &self,
         before: &ExternalUser,
@@ -73,11 +69,7 @@ impl IamService {
             BTreeSet::from_iter(groups.into_iter().map(|group| (group.id, group.is_disabled)))
         };
         let old = memberships(self.provider_groups(&before.source, &before.claims).await?);
-        let is_change = old != memberships(self.provider_groups(&before.source, claims).await?);
-        let changed = values(&before.claims, CHANGED_KEY).find_map(|text| text.parse::<u64>().ok());
-        let issued = token.all.get("iat").and_then(Value::as_u64).filter(|_| is_change);
-        claims.extend(changed.max(issued).map(|time| (CHANGED_KEY.to_owned(), time.to_string())));
-        Ok(issued.is_none() || issued >= changed)
+        Ok(old != memberships(self.provider_groups(&before.source, claims).await?))
     }
 
     /// Returns whether the Deny statements of a group no longer apply to a person.

@@ -39,6 +39,7 @@ system_rows! {
     KeyState            "credential/key/"          CredentialState   Deployment   Callers Copied  Copied  Copied  Goes   Setup [];
     LinkState           "credential/link/"         CredentialState   Deployment   Callers Copied  Copied  Copied  Goes   No    [];
     InvitationState     "credential/invitation/*/" CredentialState   Account      Callers Copied  Copied  Copied  Goes   No    [];
+    UserState           "credential/user/"         CredentialState   Deployment   Callers Copied  Copied  Copied  Stays  No    [];
     RootState           "credential/root"          CredentialState   Deployment   Callers Copied  Copied  Copied  Goes   No    [];
     Profile             "people/*/profile/"        UserProfile       Account      Callers Copied  Copied  Copied  Varies Setup ["identity:User"];
     MailOwner           "people/*/email/"          MailOwner         Account      Callers Copied  Copied  Copied  Stays  No    [];
