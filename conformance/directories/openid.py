@@ -274,6 +274,9 @@ def older_tokens(company: Company) -> None:
     key = site.new_key(assume(site, older))
     assume(site, company.provider.token(sub="pat", policy="blue"))
     equal([site.writable(keys, "red", "blue") for keys in (assume(site, older), key)], [["red"], ["blue"]])
+    assume(site, company.provider.token(sub="pat", policy="blue", preferred_username="new", iat=int(time.time()) + 2))
+    assume(site, company.provider.token(sub="pat", policy="blue", preferred_username="old", iat=int(time.time())))
+    equal(site.writable(key, "home/old", "home/new"), ["home/new"], "with other claims")
 
 
 @check("user revoke ends earlier tokens, and what a sign-in has created for others or through a role")
@@ -308,6 +311,8 @@ def revoked(company: Company) -> None:
     true("was revoked" in refusal(assume, site, stolen), "the earlier token")
     later = company.provider.token(sub="olga", preferred_username="olga", policy="all", iat=int(time.time()) + 1)
     equal((create(later)(), works()), ([True, True], [False, False]), "after a new sign-in")
+    site.signed("DELETE", f"http://127.0.0.1:{site.server.admin_port}/admin/v1/users/{user}?force=true", ROOT)
+    true("olga" not in site.users("/openid/") and "was revoked" in refusal(assume, site, stolen), "after the deletion of the user")
 
 
 @check("the server redeems the codes of the console with the client secret")

@@ -10,6 +10,7 @@ use super::compromise;
 use super::context::IamContext;
 use super::entity::Entity as _;
 use super::external::is_external;
+use super::external::record_revocation;
 use super::id;
 use super::invitation;
 use super::login;
@@ -21,7 +22,6 @@ use super::share_link::DeletedLinks;
 use crate::auth::Secret;
 use crate::s3::error_code::ErrorCode;
 use crate::store::identity_keys;
-use crate::store::records::CredentialState;
 use crate::store::records::HomeFolder;
 use crate::store::records::User;
 
@@ -67,12 +67,7 @@ async fn revoke_credentials(
         }
         login_profile::replace(&mut login, hash, call.service.clock.now());
         login.ended_sessions += u32::from(login.password.is_none() || is_external(&user.id));
-        if is_external(&user.id) {
-            // The server has no password of this user whose change could end what a sign-in has created.
-            let (generation, changed) = (login.ended_sessions, Some(call.service.clock.now()));
-            let state = CredentialState { generation, changed, ..CredentialState::default() };
-            transaction.put_row(identity_keys::user_state(&user.id), &state);
-        }
+        record_revocation(transaction, &user.id, &login);
         login::put(transaction, &user.id, &login);
         profile::remove_credentials(transaction, &user.name).await?;
         transaction.delete(identity_keys::app_passwords(call.account, &user.id));

@@ -283,6 +283,11 @@ pub fn compromised_user(account: AccountId, name: &str) -> RowKey {
     SystemRow::Compromise.key(format_args!("user/{account}/{}", name.to_ascii_lowercase()))
 }
 
+/// Returns the key of such a revocation for a person of a directory or provider. The row outlasts the person's user.
+pub fn compromised_person(person: &str) -> RowKey {
+    SystemRow::Compromise.key(format_args!("person/{person}"))
+}
+
 /// Returns the key of a secret that such a user had.
 pub fn compromised_secret(fingerprint: u64) -> RowKey {
     SystemRow::Compromise.key(format_args!("secret/{fingerprint:016x}"))

@@ -44,6 +44,7 @@ use provider::OpenIdProvider;
 
 pub(crate) use rights::is_renewable;
 pub(super) use rights::minio_key_action;
+pub(super) use token_order::record_revocation;
 pub use user::SessionRequest;
 pub use user::display_name;
 pub(crate) use user::is_external;

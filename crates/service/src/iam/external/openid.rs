@@ -19,6 +19,7 @@ use super::provider::unreachable;
 use super::rights::FIXED_KEY;
 use super::rights::POLICY_KEY;
 use super::token_order::RightsChange;
+use super::token_order::has_same_claims;
 use super::user::NewSession;
 use super::user::PersonFacts;
 use super::user::PersonId;
@@ -255,7 +256,10 @@ async fn start_session(
         return Err(refuse(context, name, "A newer token had other groups. Get a new token.".to_owned()));
     }
     let (policies, refusal) = policies_for(service, provider, claims, &lasting).await?;
-    let is_change = has_other_groups || before.as_ref().is_none_or(|before| before.policies != policies);
+    let is_change = has_other_groups
+        || before
+            .as_ref()
+            .is_none_or(|before| before.policies != policies || !has_same_claims(&before.claims, &lasting));
     lasting.extend(last_change.claim(claims, is_change));
     // An outdated token gives its policies to its own session, but not to the person's access keys and links.
     let (lasting, stored) =

@@ -10,10 +10,16 @@ use crate::auth::Claims;
 use crate::base::Timestamp;
 use crate::iam::Error;
 use crate::iam::IamService;
+use crate::iam::transaction::IamTransaction;
+use crate::iam::web_identity::JWT;
 use crate::store::identity_keys;
+use crate::store::records::Compromise;
+use crate::store::records::CredentialState;
 use crate::store::records::ExternalUser;
+use crate::store::records::Login;
+use crate::store::records::Tags;
 
-/// Claim with the `iat` of the last token that has changed the memberships or the policies.
+/// Claim with the `iat` of the last token that has changed the memberships, the policies or the stored claims.
 const CHANGED_KEY: &str = "holdall:GroupsChanged";
 
 /// Largest difference between the clocks of two servers that counts as normal.
@@ -48,11 +54,25 @@ impl RightsChange {
     }
 }
 
+/// Returns whether two lists have the same claims of a token. The others are the server's own.
+pub(super) fn has_same_claims(one: &Tags, other: &Tags) -> bool {
+    let is_of_token = |(key, _): &&(String, String)| key.split(':').next() == Some(JWT);
+    one.iter().filter(is_of_token).eq(other.iter().filter(is_of_token))
+}
+
+/// Ends the tokens of a user of a directory or provider, and what its sign-ins have created. The server has no password of it whose
+/// change could do that. `login` must count the end of its sessions.
+pub(in crate::iam) fn record_revocation(transaction: &mut IamTransaction<'_>, user_id: &str, login: &Login) {
+    let Some(person) = PersonId::of_user(user_id) else { return };
+    let state = CredentialState { generation: login.ended_sessions, ..CredentialState::default() };
+    transaction.put_row(identity_keys::user_state(user_id), &state);
+    transaction.put_row(person.revocation_key(), &Compromise(transaction.call.service.clock.now()));
+}
+
 impl IamService {
     /// Returns whether the user of a person was revoked after a token was issued, or in the same second.
     pub(super) async fn is_revoked_token(&self, person: &PersonId, token: &Claims) -> Result<bool, Error> {
-        let Some(row) = self.record::<ExternalUser>(&person.key()).await? else { return Ok(false) };
-        let revoked = self.credential_state(&identity_keys::user_state(&row.user_id)).await?.changed;
+        let revoked = self.record(&person.revocation_key()).await?.map(|Compromise(time)| time);
         let revoked = revoked.filter(|time| !is_future(*time, self.clock.now()));
         Ok(revoked.zip(issued(token)).is_some_and(|(revoked, issued)| issued <= revoked.as_secs()))
     }

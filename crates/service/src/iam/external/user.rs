@@ -108,6 +108,11 @@ impl PersonId {
     pub(super) fn key(&self) -> RowKey {
         identity_keys::external_user(&self.text)
     }
+
+    /// Returns the key of the row with the time of the person's last revocation.
+    pub(super) fn revocation_key(&self) -> RowKey {
+        identity_keys::compromised_person(&self.text)
+    }
 }
 
 /// Returns whether the user with this unique id stands for a person of a directory or provider.
