@@ -106,7 +106,7 @@ pub struct EntityEntry {
     /// Time of the user's last revocation, which states that the password is newer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub renewed_after: Option<String>,
-    /// Digest with which an export identifies the user, and its password if the entry has one.
+    /// Digest with which an export identifies the entity, and the password if the entry has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exported: Option<String>,
     /// Bucket of the home folder that a user gets if it has none.
@@ -173,7 +173,6 @@ impl EntityEntry {
             ("must_change_password", self.must_change_password.is_some(), "user"),
             ("chosen_name", self.chosen_name.is_some(), "user"),
             ("renewed_after", self.renewed_after.is_some(), "user"),
-            ("exported", self.exported.is_some(), "user"),
             ("home", self.home.is_some() || self.home_quota.is_some(), "user"),
         ];
         fields

@@ -44,23 +44,6 @@ impl FileSecret<'_> {
     }
 }
 
-/// Returns a digest of a user under one name. It differs for a namesake, and in another deployment.
-fn holder_digest(service: &IamService, user_id: &str, name: &str) -> u64 {
-    service.root.master_key.fingerprint(&format!("user {user_id} {}", name.to_ascii_lowercase()))
-}
-
-/// Returns the digest of the user in a value of `exported`.
-fn holder_in(exported: &str) -> Option<u64> {
-    u64::from_str_radix(exported.split('-').next()?, 16).ok()
-}
-
-/// Keeps the exports of a user who is deleted or renamed from giving its secrets and permissions to the next user with that name.
-pub(super) fn record_former_name(transaction: &mut IamTransaction<'_>, user_id: &str, name: &str) {
-    let service = transaction.call.service;
-    let row = identity_keys::compromised_secret(holder_digest(service, user_id, name));
-    transaction.put_row(row, &Compromise(service.clock.now()));
-}
-
 /// Records that an intruder may know the secrets of a user. A secret that cannot be decrypted does not stop the revocation.
 pub(super) async fn record(
     transaction: &mut IamTransaction<'_>,
@@ -119,23 +102,6 @@ impl IamService {
             .map(|Compromise(at)| date::iso(at)))
     }
 
-    /// Returns the value of `exported` for an entry without a secret: the digest of the user.
-    pub(super) fn holder_export_digest(&self, user_id: &str, name: &str) -> String {
-        format!("{:016x}", holder_digest(self, user_id, name))
-    }
-
-    /// Returns whether the user in a value of `exported` was deleted or renamed since.
-    async fn has_left_name(&self, exported: &str) -> Result<bool, Error> {
-        let Some(holder) = holder_in(exported) else { return Ok(false) };
-        Ok(self.record::<Compromise>(&identity_keys::compromised_secret(holder)).await?.is_some())
-    }
-
-    /// Returns whether a value of `exported` is that of an earlier user with the name of this one.
-    pub(crate) async fn is_of_predecessor(&self, exported: &str, user: &User) -> Result<bool, Error> {
-        Ok(holder_in(exported) != Some(holder_digest(self, &user.id, &user.name))
-            && self.has_left_name(exported).await?)
-    }
-
     /// Returns the value of `exported`: the digest of the user, a hyphen, and a digest of its secret.
     pub(super) async fn export_digest(
         &self,
@@ -145,7 +111,7 @@ impl IamService {
     ) -> Result<Option<String>, Error> {
         Ok(self.entity::<User>(account, user).await?.map(|user| {
             let text = Zeroizing::new(format!("{}\n{}", user.id, *secret.text()));
-            let holder = self.holder_export_digest(&user.id, &user.name);
+            let holder = self.entity_digest(&user.id, &user.name);
             format!("{holder}-{:016x}", self.root.master_key.fingerprint(&text))
         }))
     }
@@ -166,7 +132,7 @@ impl IamService {
             if self.export_digest(secret, account, user).await?.as_deref() == Some(exported) {
                 return Ok(Some(format!("this secret was deleted or replaced after the export; {remedy}")));
             }
-            if self.has_left_name(exported).await? {
+            if self.former_holder(Some(exported)).await?.is_some() {
                 return Ok(Some(format!(
                     "this secret belonged to {user}, who was deleted or renamed; {remedy}"
                 )));

@@ -130,12 +130,12 @@ impl IamService {
             ));
         }
         for group in self.rows::<Group>(identity_keys::groups(id)).await? {
-            let mut entry = entity(account, (group.name, group.path), group.policies);
+            let mut entry = self.export_entity(account, (&group.id, group.name, group.path), group.policies);
             entry.disabled = group.is_disabled.then_some(true);
             setup.groups.push(entry);
         }
         for role in self.rows::<Role>(identity_keys::roles(id)).await? {
-            let mut entry = entity(account, (role.name, role.path), role.policies);
+            let mut entry = self.export_entity(account, (&role.id, role.name, role.path), role.policies);
             (entry.boundary, entry.tags, entry.trust) =
                 (role.boundary, role.tags.into_iter().collect(), Some(role.trust));
             (entry.description, entry.session_seconds) =
@@ -177,10 +177,9 @@ impl IamService {
         let passwords =
             self.record::<AppPasswords>(&identity_keys::app_passwords(account.id, &user.id)).await?;
         passwords.iter().flat_map(|passwords| &passwords.0).for_each(|_| export.leave_out("app passwords"));
-        let mut entry = entity(account, (user.name, user.path), user.policies);
+        let mut entry = self.export_entity(account, (&user.id, user.name, user.path), user.policies);
         (entry.groups, entry.boundary, entry.tags) =
             (user.groups, user.boundary, user.tags.into_iter().collect());
-        entry.exported = Some(self.holder_export_digest(&user.id, &entry.name));
         entry.chosen_name = profile.has_chosen_name.then_some(true);
         entry.disabled = user.is_disabled.then_some(true);
         (entry.home, entry.home_quota) =
@@ -207,6 +206,19 @@ impl IamService {
             None => {}
         }
         Ok(entry)
+    }
+
+    fn export_entity(
+        &self,
+        account: &Account,
+        (id, name, path): (&str, String, String),
+        policies: EntityPolicies,
+    ) -> EntityEntry {
+        let mut entry = EntityEntry::default();
+        entry.exported = Some(self.entity_digest(id, &name));
+        (entry.name, entry.account, entry.path) = (name, account.name.clone(), own_path(path));
+        (entry.policies, entry.inline_policies) = (policies.attached, policies.inline);
+        entry
     }
 
     async fn export_key(
@@ -325,13 +337,6 @@ pub(crate) async fn mark_name_as_chosen(call: &IamContext<'_>, name: &Name) -> R
         Ok(())
     })
     .await
-}
-
-fn entity(account: &Account, (name, path): (String, String), policies: EntityPolicies) -> EntityEntry {
-    let mut entry = EntityEntry::default();
-    (entry.name, entry.account, entry.path) = (name, account.name.clone(), own_path(path));
-    (entry.policies, entry.inline_policies) = (policies.attached, policies.inline);
-    entry
 }
 
 /// Returns a path unless it is the default.

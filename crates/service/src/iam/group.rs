@@ -110,6 +110,7 @@ pub async fn update(
             if !new.eq_ignore_ascii_case(&old) {
                 transaction.require_absent::<Group>(new).await?;
                 transaction.delete(Group::KEY(call.account, &old));
+                super::namesakes::record_former_name(transaction, &group.id, &old);
                 attachment::rename(transaction, &group, &old, new).await?;
             }
             rename_in_users(transaction, &old, new).await?;
@@ -154,6 +155,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
         transaction.does("iam:DeleteGroup")?;
         super::share::delete_all(transaction, &group.id).await?;
         transaction.delete(Group::KEY(call.account, name));
+        super::namesakes::record_former_name(transaction, &group.id, &group.name);
         Ok(())
     })
     .await

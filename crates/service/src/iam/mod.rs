@@ -55,6 +55,7 @@ pub mod login_profile;
 mod membership;
 pub mod minio_name;
 mod name;
+mod namesakes;
 pub mod oidc_provider;
 pub mod own_session;
 mod page;

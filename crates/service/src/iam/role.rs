@@ -137,6 +137,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
         }
         transaction.delete(identity_keys::trusted_ids(call.account, &role.id));
         transaction.delete(Role::KEY(call.account, name));
+        super::namesakes::record_former_name(transaction, &role.id, &role.name);
         Ok(())
     })
     .await

@@ -4,7 +4,6 @@ use super::Error;
 use super::access_key;
 use super::attachment;
 use super::boundary;
-use super::compromise;
 use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::entity::Entity;
@@ -158,7 +157,7 @@ pub async fn update(
             if !new.eq_ignore_ascii_case(&old) {
                 transaction.require_absent::<User>(new).await?;
                 transaction.delete(User::KEY(call.account, &old));
-                compromise::record_former_name(transaction, &user.id, &old);
+                super::namesakes::record_former_name(transaction, &user.id, &old);
                 super::invitation::delete_for(transaction, &old).await?;
                 attachment::rename(transaction, &user, &old, new).await?;
                 rename_in_groups(transaction, &user, &old).await?;
@@ -237,7 +236,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
         transaction.delete(identity_keys::share_names(account, &user.id));
         transaction.delete(identity_keys::team_names(account, &user.id));
         transaction.delete(User::KEY(account, name));
-        compromise::record_former_name(transaction, &user.id, &user.name);
+        super::namesakes::record_former_name(transaction, &user.id, &user.name);
         Ok(links)
     });
     // The user is gone, so the call could not be repeated after an error.

@@ -341,3 +341,23 @@ async fn an_export_gives_nothing_of_a_deleted_user_to_the_next_one_with_its_name
     assert!(format!("{refusal:?}").contains("an earlier user"), "{refusal:?}");
     assert_eq!(server.exported().await, before);
 }
+
+#[actix_rt::test]
+async fn an_exported_group_or_role_applies_only_to_itself_or_to_the_one_that_it_has_recreated() {
+    let trust = json!({ "Statement": { "Effect": "Allow", "Principal": { "AWS": "*" }, "Action": "sts:AssumeRole" } });
+    let trust = trust.to_string();
+    for (kind, create, delete, parameters) in [
+        ("group", "CreateGroup", "DeleteGroup", &[("GroupName", "ops")][..]),
+        ("role", "CreateRole", "DeleteRole", &[("RoleName", "ops"), ("AssumeRolePolicyDocument", &trust)]),
+    ] {
+        let server = Server::new();
+        server.administer(create, parameters).await;
+        let file = json!({ kind: server.exported().await[kind] });
+        server.administer(delete, &parameters[..1]).await;
+        assert_eq!(server.apply(file.clone()).await.unwrap().len(), 1);
+        assert_eq!(server.apply(file.clone()).await.unwrap(), [""; 0]);
+        server.administer(delete, &parameters[..1]).await;
+        server.administer(create, parameters).await;
+        assert!(format!("{:?}", server.apply(file).await.unwrap_err()).contains("an earlier"), "{kind}");
+    }
+}

@@ -79,14 +79,12 @@ impl SetupRun<'_> {
         let (account, name) = (self.find_account(&wanted.account).await?.id, parse_name(&wanted.name)?);
         let current = group::get(&self.call("iam:GetGroup", account)?, &name, &Paging::all()).await;
         let current = existing(current)?.map(|(group, _)| group);
-        if current.is_none() {
-            group::create(
-                &self.call("iam:CreateGroup", account)?,
-                &name,
-                &parse_path(wanted.path.as_deref())?,
-            )
-            .await?;
-            self.add_change("group", &wanted.name, "created");
+        if let Some(current) = &current {
+            self.refuse_successor("group", &current.id, wanted).await?;
+        } else {
+            let path = parse_path(wanted.path.as_deref())?;
+            let created = group::create(&self.call("iam:CreateGroup", account)?, &name, &path).await?;
+            self.add_creation("group", &created.id, wanted).await?;
         }
         let is_disabled = current.is_some_and(|group| group.is_disabled);
         if let Some(disabled) = wanted.disabled.filter(|disabled| *disabled != is_disabled) {
@@ -110,7 +108,7 @@ impl SetupRun<'_> {
             Some(current) => {
                 self.refuse_namesake((account, &name), &current, wanted).await?;
                 self.refuse_other_home((account, &name), wanted).await?;
-                self.refuse_successor((account, &name), &current, wanted).await?;
+                self.refuse_successor("user", &current.id, wanted).await?;
                 current
             }
             None => {
@@ -119,7 +117,7 @@ impl SetupRun<'_> {
                     ..user::CreateUserInput::named(name.clone())
                 };
                 let created = user::create(&self.call("iam:CreateUser", account)?, &new).await?;
-                self.add_change("user", &wanted.name, "created");
+                self.add_creation("user", &created.id, wanted).await?;
                 created
             }
         };
@@ -160,10 +158,14 @@ impl SetupRun<'_> {
     ) -> Result<(), Error> {
         match existing(user::get(&self.call("iam:GetUser", account)?, name).await)? {
             Some(current) if home::is_first_of(home, &current) => {}
-            Some(current) => self.refuse_namesake((account, name), &current, wanted).await?,
+            Some(current) => {
+                self.refuse_namesake((account, name), &current, wanted).await?;
+                self.refuse_successor("user", &current.id, wanted).await?;
+            }
             None => {
                 let new = user::CreateUserInput::named(name.clone());
-                user::create(&self.call("iam:CreateUser", account)?, &new).await?;
+                let created = user::create(&self.call("iam:CreateUser", account)?, &new).await?;
+                self.service.iam().record_recreation(wanted.exported.as_deref(), &created.id).await?;
                 self.add_change("user", name, "created without credentials and permissions");
             }
         }
@@ -243,32 +245,23 @@ impl SetupRun<'_> {
         Err(Error::with(ErrorCode::EntityAlreadyExists, message))
     }
 
-    /// Refuses the exported entry of a user who was deleted or renamed, if it would change the permissions of another person with that name.
-    async fn refuse_successor(
-        &self,
-        (account, name): (AccountId, &Name),
-        user: &records::User,
-        wanted: &EntityEntry,
-    ) -> Result<(), Error> {
-        let Some(exported) = &wanted.exported else { return Ok(()) };
-        if !self.service.iam().is_of_predecessor(exported, user).await?
-            || self.is_unused(account, name).await?
-        {
+    /// Refuses the exported entry of an entity that was deleted or renamed, if another one has its name.
+    async fn refuse_successor(&self, kind: &str, id: &str, wanted: &EntityEntry) -> Result<(), Error> {
+        let name = &wanted.name;
+        if !self.service.iam().is_of_predecessor(wanted.exported.as_deref(), id, name).await? {
             return Ok(());
         }
-        let home = login_profile::overview(&self.call("iam:GetLoginProfile", account)?, name).await?.home;
-        let is_harmless = match &wanted.home {
-            // The same file has recreated the user.
-            Some(wanted) => home.is_some_and(|home| home.bucket == *wanted),
-            None => home.is_none() && gives_nothing_new(account, wanted, user),
-        };
-        let message = || {
-            format!(
-                "The entry is of an earlier user with the name {name}, who was deleted or renamed. If the present one is the same person, \
-             remove `exported` from the entry. Otherwise remove the entry."
-            )
-        };
-        is_harmless.ok_or_else(|| Error::with(ErrorCode::EntityAlreadyExists, message()))
+        let message = format!(
+            "The entry is of an earlier {kind} with the name {name}, which was deleted or renamed. If it is meant for the present one, \
+             remove `exported` from it. Otherwise remove the entry, and that name from the other entries and their policies."
+        );
+        Err(Error::with(ErrorCode::EntityAlreadyExists, message))
+    }
+
+    /// Reports an entity that an entry has created.
+    async fn add_creation(&mut self, kind: &str, id: &str, wanted: &EntityEntry) -> Result<(), Error> {
+        self.add_change(kind, &wanted.name, "created");
+        self.service.iam().record_recreation(wanted.exported.as_deref(), id).await
     }
 
     /// Refuses an entry that names another home than the user has. Its policies would open that one, and close the user's own.
@@ -294,7 +287,7 @@ impl SetupRun<'_> {
         };
         let trust = wanted.trust.clone().ok_or_else(missing)?;
         let current = match existing(role::get(&self.call("iam:GetRole", account)?, &name).await)? {
-            Some(current) => current,
+            Some(current) => self.refuse_successor("role", &current.id, wanted).await.map(|()| current)?,
             None => {
                 let new = role::CreateRoleInput {
                     name: name.clone(),
@@ -306,7 +299,7 @@ impl SetupRun<'_> {
                     tags: Vec::new(),
                 };
                 let created = role::create(&self.call("iam:CreateRole", account)?, &new).await?;
-                self.add_change("role", &wanted.name, "created");
+                self.add_creation("role", &created.id, wanted).await?;
                 created
             }
         };

@@ -1,0 +1,66 @@
+//! Keeps an export from applying the entry of a deleted or renamed user, group or role to the next one with that name.
+//!
+//! An export identifies each entity by a digest in the field `exported`. A row records the digest of an entity that has left its name,
+//! and another one that an entry has recreated it.
+
+use super::Error;
+use super::IamService;
+use super::transaction::IamTransaction;
+use crate::store::RowKey;
+use crate::store::identity_keys;
+use crate::store::records::Compromise;
+
+/// Returns the digest of the entity in a value of `exported`. That of a secret can follow it.
+fn digest_in(exported: &str) -> Option<u64> {
+    u64::from_str_radix(exported.split('-').next()?, 16).ok()
+}
+
+/// Records that the entity with this unique id is deleted or renamed.
+pub(super) fn record_former_name(transaction: &mut IamTransaction<'_>, id: &str, name: &str) {
+    let service = transaction.call.service;
+    let row = identity_keys::compromised_secret(service.fingerprint_of_entity(id, name));
+    transaction.put_row(row, &Compromise(service.clock.now()));
+}
+
+impl IamService {
+    /// Returns a fingerprint of an entity under one name. It differs for a namesake, and in another deployment.
+    fn fingerprint_of_entity(&self, id: &str, name: &str) -> u64 {
+        self.root.master_key.fingerprint(&format!("user {id} {}", name.to_ascii_lowercase()))
+    }
+
+    /// Returns the value of `exported` for an entry without a secret.
+    pub(super) fn entity_digest(&self, id: &str, name: &str) -> String {
+        format!("{:016x}", self.fingerprint_of_entity(id, name))
+    }
+
+    fn recreation_row(&self, digest: u64, id: &str) -> RowKey {
+        identity_keys::compromised_secret(
+            self.root.master_key.fingerprint(&format!("recreated {digest:016x} {id}")),
+        )
+    }
+
+    /// Returns the digest in a value of `exported`, if its entity was deleted or renamed since.
+    pub(super) async fn former_holder(&self, exported: Option<&str>) -> Result<Option<u64>, Error> {
+        let Some(digest) = exported.and_then(digest_in) else { return Ok(None) };
+        Ok(self.record::<Compromise>(&identity_keys::compromised_secret(digest)).await?.map(|_| digest))
+    }
+
+    /// Records that an entry has created the entity with this unique id, so that it applies to that from now on.
+    pub(crate) async fn record_recreation(&self, exported: Option<&str>, id: &str) -> Result<(), Error> {
+        let Some(digest) = self.former_holder(exported).await? else { return Ok(()) };
+        self.add_row(self.recreation_row(digest, id), &Compromise(self.clock.now())).await
+    }
+
+    /// Returns whether an entry is that of an earlier entity with the name of this one, which it has not recreated.
+    pub(crate) async fn is_of_predecessor(
+        &self,
+        exported: Option<&str>,
+        id: &str,
+        name: &str,
+    ) -> Result<bool, Error> {
+        let Some(digest) = self.former_holder(exported).await? else { return Ok(false) };
+        // An entity can get its former name back.
+        Ok(digest != self.fingerprint_of_entity(id, name)
+            && self.record::<Compromise>(&self.recreation_row(digest, id)).await?.is_none())
+    }
+}
