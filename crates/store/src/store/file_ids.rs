@@ -20,6 +20,7 @@ use super::folder_marks::has_marks;
 use super::sharing::is_folder;
 use super::trash::key_history::is_temporary;
 use crate::base::BucketId;
+use crate::base::Timestamp;
 use crate::meta::keys::files;
 use crate::meta::records::Bucket;
 use crate::meta::records::Empty;
@@ -34,6 +35,9 @@ const FILE_ID: &str = ":id";
 
 /// Name of the user metadata in which the backup file of a save has the id of the file that is saved.
 const SAVED_ID: &str = ":saved";
+
+/// Name of the user metadata in which the restored copy of a folder's marker has the date of the original.
+const FOLDER_CREATION: &str = ":created";
 
 /// Length of a digest and of an id in bytes.
 const DIGEST_BYTES: usize = 12;
@@ -103,6 +107,19 @@ impl std::fmt::Display for FileId {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(&hex::encode(self.0))
     }
+}
+
+/// Returns the date of a folder's marker, or of the one that a restore has copied. It tells the folders of one name apart.
+pub(crate) fn folder_creation(marker: &Object) -> Timestamp {
+    let pair = marker.body.user_metadata.iter().find(|(name, _)| name == FOLDER_CREATION);
+    pair.and_then(|(_, text)| text.parse().ok()).map_or(marker.head.modified, Timestamp::from_millis)
+}
+
+/// Keeps the result of [`folder_creation`] in a marker that is about to get a new date.
+pub(super) fn keep_folder_creation(marker: &mut Object) {
+    let pair = (FOLDER_CREATION.to_owned(), folder_creation(marker).as_millis().to_string());
+    marker.body.user_metadata.retain(|(name, _)| name != FOLDER_CREATION);
+    marker.body.user_metadata.push(pair);
 }
 
 fn short_digest(texts: &[&str]) -> [u8; DIGEST_BYTES] {

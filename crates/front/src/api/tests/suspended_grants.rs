@@ -257,17 +257,25 @@ async fn a_folder_that_has_returned_takes_no_file_of_a_namesake_that_was_deleted
 
 #[actix_rt::test]
 async fn a_folder_that_has_returned_takes_no_file_of_the_namesake_that_it_has_replaced() {
-    for has_versioning in [false, true] {
+    for (writes, has_versioning) in in_both_modes([0, 2]) {
         let server = Server::new();
         let shared = Shared::with_versioning(&server, has_versioning).await.at("d/").await;
-        let before = moment(&server).await;
+        let (before, home) = (moment(&server).await, server.home_id(&shared.ada).await);
         shared.task("delete", "d/").await;
+        for _ in 0..writes {
+            shared.ada.s3("PUT", (&shared.ada.home, "d/"), "").await;
+        }
         shared.ada.put(&["d/private"]).await;
         shared.task("delete", "d/private").await;
-        shared.ada.restore_to(before).await.unwrap();
+        let restored_marker = async || {
+            shared.ada.restore_to(before).await.unwrap();
+            let marker = server.fixture.store.current_records(home, &["d/"]).await;
+            marker.unwrap()
+        };
+        assert_eq!(restored_marker().await, restored_marker().await, "a repeated restore changes nothing");
         let shared = shared.at("d/").await;
         let reply = shared.ada.try_call("POST", "restore", json!({ "keys": ["d/private"] })).await;
-        assert_eq!(reply.0, 400, "{has_versioning}");
+        assert_eq!(reply.0, 400, "{writes} {has_versioning}");
     }
 }
 

@@ -12,10 +12,10 @@ use crate::s3::object_lock::RetentionMode;
 use crate::s3::versioning::Versioning;
 use crate::store::Object;
 use crate::store::authors::client_metadata;
+use crate::store::file_ids::folder_creation;
 use crate::store::sharing::is_folder;
 use crate::store::trash::entries::TrashEntry;
 use crate::store::trash::entries::with_metadata;
-use crate::store::trash::key_history::is_same_write;
 use crate::store::trash::undo::PastVersion;
 use crate::store::trash::undo::RestoreAction;
 
@@ -87,8 +87,8 @@ pub(super) fn actions(
     // The markers of all folders have the same content, but that of a later folder must not stay above the files of an earlier one.
     let is_other_folder = |wanted: &records::Object, latest: &records::Object| {
         is_folder(key)
-            && !is_same_write(wanted, latest)
-            && (versioning == Versioning::Never || follows_deletion(latest, now))
+            && folder_creation(wanted) != folder_creation(latest)
+            && (versioning == Versioning::Never || is_deleted_since(wanted, now))
     };
     let is_in_place = |wanted: &records::Object, latest: &records::Object| {
         has_same_content(wanted, latest) && !is_other_folder(wanted, latest)
@@ -135,11 +135,10 @@ pub(super) fn actions(
     actions
 }
 
-/// Returns whether the version before this one is a delete marker.
-fn follows_deletion(version: &records::Object, all: &[Object]) -> bool {
-    let heads = all.iter().map(|other| &other.record.head);
-    let earlier = heads.filter(|other| other.version.position() < version.head.version.position());
-    earlier.max_by_key(|other| other.version.position()).is_some_and(|last| last.is_delete_marker)
+/// Returns whether a delete marker is later than a version.
+fn is_deleted_since(version: &records::Object, all: &[Object]) -> bool {
+    let mut heads = all.iter().map(|other| &other.record.head);
+    heads.any(|other| other.is_delete_marker && other.version.position() > version.head.version.position())
 }
 
 /// Returns the actions that make an earlier version the latest of `all`. An archived one can be copied only from the trash, so the delete

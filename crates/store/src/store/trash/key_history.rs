@@ -86,7 +86,7 @@ pub(in crate::store) fn is_save(other: &str, key: &str, age: Duration) -> bool {
 }
 
 /// Returns whether two rows have the result of the same write.
-pub(crate) fn is_same_write(one: &records::Object, other: &records::Object) -> bool {
+pub(super) fn is_same_write(one: &records::Object, other: &records::Object) -> bool {
     let write = |records::Object { head, .. }: &records::Object| (head.etag, head.size, head.modified);
     write(one) == write(other)
 }

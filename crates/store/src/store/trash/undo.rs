@@ -37,8 +37,10 @@ use crate::store::change::Cause;
 use crate::store::change::KeyChange;
 use crate::store::change::Provenance;
 use crate::store::commit::StagedBlobs;
+use crate::store::file_ids::keep_folder_creation;
 use crate::store::file_tasks::TaskSender;
 use crate::store::objects::object::PendingObject;
+use crate::store::sharing::is_folder;
 use crate::store::transfer::blob::read_whole;
 
 /// The reason why a lost version does not take the place of an object.
@@ -450,6 +452,9 @@ impl Trash<'_> {
                 let Some(mut pending) = self.content_of(change.rows(), past, replaces).await? else {
                     return Ok(false);
                 };
+                if is_folder(key.key.as_str()) {
+                    keep_folder_creation(&mut pending.object);
+                }
                 pending.object.head.modified = self.store.clock.now();
                 change.write(&mut pending, Provenance::Dated, &|_| Ok(())).await?;
             }
