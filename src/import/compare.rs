@@ -34,8 +34,12 @@ pub fn compare(source: Vec<SourceVersion>, mut target: Vec<SourceVersion>, has_o
         let copy = target.iter().position(|copy| copy.id == text).map(|at| target.remove(at));
         let list = match copy {
             None => &mut changes.missing,
-            // A user has written it after the switch.
-            Some(copy) if id.is_null() && copy.modified > version.modified => &mut changes.newer,
+            // A user has written it after the switch. Without a date, the disks of the source have no readable metadata of the key.
+            Some(copy)
+                if id.is_null() && copy.modified > version.modified && version.modified.as_millis() > 0 =>
+            {
+                &mut changes.newer
+            }
             Some(copy) if id.is_null() && version.is_delete_marker && !copy.is_delete_marker => {
                 &mut changes.deleted
             }

@@ -81,3 +81,9 @@ fn ids_that_cannot_be_kept_get_the_same_id_in_each_pass() {
     }
     assert_eq!(compare(vec![version(ours, 5, 1)], Vec::new(), true).missing[0].1.to_string(), ours);
 }
+
+#[test]
+fn a_key_that_the_source_cannot_read_is_not_older_than_its_copy() {
+    let changes = compare(vec![version("null", 0, 0)], vec![version("null", 5000, 3)], false);
+    assert_eq!((changes.different.len(), changes.newer.len()), (1, 0));
+}

@@ -189,7 +189,7 @@ impl Copier {
         let (replaced, different): (Vec<_>, Vec<_>) =
             changes.different.into_iter().partition(|(_, id)| id.is_null());
         for (version, _) in &different {
-            progress.add_failure(bucket, version, "the target has another version with this id");
+            progress.add_failure(bucket, version, "the target has another version with this id; delete it there while import.source is not set, and import again");
         }
         let deleted = changes.deleted.iter().filter(|_| self.deletes);
         for (version, id) in changes.missing.iter().chain(&replaced).chain(deleted) {

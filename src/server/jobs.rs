@@ -86,11 +86,12 @@ pub(super) fn start(
         let check = |dependency| Box::new(DependencyJob(dependency, Arc::clone(&service))) as Box<dyn Job>;
         let on_primary =
             |job: Box<dyn Job>| Box::new(OnPrimary(Arc::clone(&store_for_jobs), job)) as Box<dyn Job>;
+        let lifecycle = LifecycleJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock));
         let mut jobs: Vec<Box<dyn Job>> = vec![
             Box::new(ReclaimJob::new(Arc::clone(&store_for_jobs))),
             on_primary(Box::new(access_logs)),
             on_primary(Box::new(inventories)),
-            on_primary(Box::new(LifecycleJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock)))),
+            on_primary(Box::new(lifecycle.with_import_source(service.has_old_server()))),
             Box::new(UsageHistoryJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
             Box::new(PreviewJob::new(Arc::clone(&store_for_jobs))),
             on_primary(Box::new(UpgradeJob::new(&service))),

@@ -214,6 +214,19 @@ fn deletes_reach_both_servers_or_none() {
 }
 
 #[test]
+fn an_object_is_not_renamed_while_the_old_server_would_serve_its_old_key() {
+    let (_old, _new, there, here) = start();
+    there.put("/bkt/both", "old");
+    let rename = |from: &str| {
+        here.put(&format!("/bkt/{from}"), "new");
+        here.request("PUT", "/bkt/renamed?renameObject").header("x-amz-rename-source", from).send().status
+    };
+    assert_eq!((rename("both"), rename("only-here")), (409, 200));
+    enable_versions(&[&here]);
+    assert_eq!((rename("both"), here.get("/bkt/both").status), (200, 404));
+}
+
+#[test]
 fn versions_are_read_hidden_and_deleted() {
     let (_old, _new, there, here) = start();
     enable_versions(&[&there, &here]);

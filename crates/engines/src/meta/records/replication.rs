@@ -47,6 +47,14 @@ pub enum CopyState {
     Failed,
 }
 
+impl super::Object {
+    /// Returns whether this is a delete marker that a lifecycle rule of this deployment has written.
+    #[doc(hidden)]
+    pub fn is_marker_of_rule(&self) -> bool {
+        self.head.is_delete_marker && self.body.replication.as_ref().is_some_and(|it| it.is_local)
+    }
+}
+
 impl ObjectReplication {
     /// Returns the copy at the target with this queue.
     pub fn copy(&self, queue: u64) -> Option<&ObjectCopy> {

@@ -58,6 +58,8 @@ const PAUSE: Duration = Duration::from_secs(60);
 pub struct LifecycleJob {
     store: Arc<Store>,
     clock: Arc<dyn Clock>,
+    /// `true` while objects are read through from the source of an import. Only a delete marker hides an object that is still there.
+    keeps_markers: bool,
 }
 
 /// A bucket with its lifecycle rules.
@@ -90,7 +92,14 @@ enum ActionOutcome {
 impl LifecycleJob {
     /// Creates the job.
     pub fn new(store: Arc<Store>, clock: Arc<dyn Clock>) -> Self {
-        Self { store, clock }
+        Self { store, clock, keeps_markers: false }
+    }
+
+    /// Sets whether the server has an import source, so that no delete marker expires.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_import_source(self, has_source: bool) -> Self {
+        Self { keeps_markers: has_source, ..self }
     }
 
     async fn advance(&self, control: &JobControl) -> Result<Step, Error> {
@@ -256,6 +265,11 @@ impl LifecycleJob {
         action: &LifecycleAction,
     ) -> Result<ActionOutcome, Error> {
         let (name, outcome) = match &action.kind {
+            ActionKind::Expire(head, _) | ActionKind::ExpireKey(head)
+                if self.keeps_markers && head.is_delete_marker =>
+            {
+                return Ok(ActionOutcome::CheckAgain);
+            }
             ActionKind::Expire(head, state) => {
                 let Some(object) = self.replicated(bucket_rules, key, head).await? else {
                     return Ok(ActionOutcome::CheckAgain);

@@ -30,7 +30,10 @@ async fn run_for(fixture: &Fixture, days: u32) {
 
 /// Makes steps of the job until a condition is true.
 async fn run_until(fixture: &Fixture, condition: impl AsyncFn() -> bool) {
-    let mut job = LifecycleJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock));
+    run_job_until(LifecycleJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock)), condition).await;
+}
+
+async fn run_job_until(mut job: LifecycleJob, condition: impl AsyncFn() -> bool) {
     let control = JobControl::new("lifecycle", 0, Arc::default(), Arc::new(SystemClock));
     while !condition().await {
         job.step(&control).await.unwrap();
@@ -192,6 +195,14 @@ async fn a_delete_marker_without_versions_is_deleted() {
     assert!(
         versions(&fixture, &bucket).await.starts_with(&marked[..1]),
         "the object is noncurrent or already deleted"
+    );
+    let job = LifecycleJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock)).with_import_source(true);
+    let begun = timer::now();
+    run_job_until(job, async || timer::since(begun) >= DAY * 5).await;
+    assert_eq!(
+        versions(&fixture, &bucket).await,
+        marked[..1],
+        "it hides the object on the source of an import"
     );
     run_until(&fixture, async || versions(&fixture, &bucket).await.is_empty()).await;
 }

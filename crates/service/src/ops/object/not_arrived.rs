@@ -236,6 +236,24 @@ async fn etag(old_server: &OldServer, name: &ObjectRef) -> Result<Option<ETag>, 
     }
 }
 
+/// Refuses to rename an object that the old server has too, unless a delete marker will hide its old key. Reads would find it there,
+/// and the next import would bring it back.
+pub(super) async fn check_rename(
+    call: &OperationContext<'_>,
+    bucket: &Bucket,
+    from: &ObjectRef,
+) -> Result<(), Error> {
+    if bucket.record.versioning().map_err(crate::store::Error::from)? == Versioning::Never
+        && let Some(old_server) = call.service.old_server_for(call.context, from).await?
+        && etag(old_server, from).await?.is_some()
+    {
+        let message =
+            "The source of the import still has this object. Copy and delete it instead of renaming it.";
+        return Err(Error::with(ErrorCode::InvalidBucketState, message));
+    }
+    Ok(())
+}
+
 /// Deletes an object or version on the old server, if the delete here is permanent. A delete marker here is enough to hide what
 /// arrives later. Returns the ETag that [`OperationContext::etag_elsewhere`] returns.
 pub(super) async fn delete(

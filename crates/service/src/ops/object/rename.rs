@@ -87,6 +87,9 @@ async fn rename(
         if source.record.body.archived.is_some() {
             return Err(archived_error("renamed"));
         }
+        if call.service.has_old_server() {
+            Box::pin(super::not_arrived::check_rename(call, &bucket, &name)).await?;
+        }
         let elsewhere =
             call.current_elsewhere(&bucket, (&input.bucket, &input.to), &input.conditions).await?;
         let check_current = |current: Option<&_>| {

@@ -40,6 +40,13 @@ use crate::store::objects::object::PendingObject;
 /// and every later write would inherit it. Signatures allow the same difference.
 const DATE_LEAD_MAX: Duration = Duration::from_secs(15 * 60);
 
+/// Returns whether a lifecycle rule has written the latest version, a delete marker, after the version with this id.
+fn hides_by_rule(latest: &Object, id: VersionId) -> bool {
+    latest.record.is_marker_of_rule()
+        && !id.is_null()
+        && latest.record.head.version.position() > id.position()
+}
+
 impl KeyChange<'_> {
     /// Returns the latest version, which can be a delete marker.
     pub(in crate::store) fn latest(&self) -> impl Future<Output = Result<Option<Object>, Error>> {
@@ -63,7 +70,7 @@ impl KeyChange<'_> {
         }
         if let Some(original) = self.cause.origin().and_then(ChangeOrigin::original) {
             original.stamp(&mut version.object, self.key.versioning, self.store.clock.now())?;
-            return Ok(Box::pin(self.insert(latest, version, Provenance::Earlier)).await?);
+            return Ok(Box::pin(self.insert_copy(latest, version, original.is_import)).await?);
         }
         // An append or a rename begins with the row of another version, whose copies are not those of the new one.
         version.object.body.replication = None;
@@ -126,6 +133,25 @@ impl KeyChange<'_> {
         self.apply(VersionTransition { kept, ..VersionTransition::default() }).await
     }
 
+    /// Adds the version of another server. If a lifecycle rule has expired the key here without knowing this newer version, its delete
+    /// marker goes. The rule then applies to the new version, which would otherwise be hidden, and expire as a noncurrent one.
+    async fn insert_copy(
+        &mut self,
+        latest: Option<Object>,
+        version: &mut PendingObject,
+        is_import: bool,
+    ) -> Result<(), Error> {
+        let id = version.object.head.version;
+        let is_older = |expired: Object| expired.record.head.version.position() < id.position();
+        // Without the version that has expired, a replica can be one that its source has expired too. An import also copies markers.
+        if latest.as_ref().is_some_and(|latest| hides_by_rule(latest, id))
+            && self.newest_noncurrent().await?.map_or(is_import, is_older)
+        {
+            return self.add_latest(latest, version, Provenance::Earlier, None).await;
+        }
+        self.insert(latest, version, Provenance::Earlier).await
+    }
+
     /// Adds a version that has its id and its date already. It becomes the latest version if no newer one exists.
     pub(in crate::store) async fn insert(
         &mut self,
@@ -158,7 +184,8 @@ impl KeyChange<'_> {
         .await
     }
 
-    /// Makes a version with its id the latest one. The previous one becomes noncurrent, unless it has the same id.
+    /// Makes a version with its id the latest one. The previous one becomes noncurrent, unless it has the same id or is a later
+    /// delete marker of a lifecycle rule.
     async fn add_latest(
         &mut self,
         latest: Option<Object>,
@@ -174,7 +201,9 @@ impl KeyChange<'_> {
         }
         let mut transition = VersionTransition { heir, ..VersionTransition::default() };
         match latest {
-            Some(old) if old.record.head.version.is_same(id) => transition.removed = vec![old],
+            Some(old) if old.record.head.version.is_same(id) || hides_by_rule(&old, id) => {
+                transition.removed = vec![old]
+            }
             Some(old) => {
                 transition.kept =
                     vec![KeptVersion { row: key.noncurrent(old.record.head.version), old, new: None }]

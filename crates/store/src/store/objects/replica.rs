@@ -142,12 +142,13 @@ impl ChangeOrigin {
         }
     }
 
-    /// Returns whether this deletes an imported version that its source no longer has, and a user has written `current` here instead.
+    /// Returns whether this deletes an imported version that its source no longer has, and a user has written `current` here instead,
+    /// or has changed its tags. Those can exempt it from the lifecycle rule that has deleted it there.
     pub fn is_outdated_import(&self, current: &records::Object) -> bool {
         let is_import = |original: &Original| {
             let replication = current.body.replication.as_ref();
             original.modified == current.head.modified
-                && replication.is_some_and(|replication| replication.is_imported)
+                && replication.is_some_and(|it| it.is_imported && it.tags_changed <= original.modified)
         };
         self.original().is_some_and(|original| original.is_import && !is_import(original))
     }

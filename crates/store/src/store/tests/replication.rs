@@ -187,6 +187,22 @@ async fn an_imported_version_keeps_its_id() {
     }
 }
 
+#[tokio::test]
+async fn a_version_that_arrives_late_is_hidden_by_a_client_but_not_by_the_expiry_of_an_older_one() {
+    let by_client = request(Operation::DeleteObject, None);
+    for (cause, late, is_current) in
+        [(&ChangeOrigin::Server, 6, true), (&ChangeOrigin::Server, 4, false), (&by_client, 6, false)]
+    {
+        let fixture = Fixture::new(1, 1);
+        let bucket = versioned(&fixture).await;
+        copy(&fixture, &bucket, original(5), Some(b"first")).await.unwrap();
+        fixture.store.objects().delete_object(&bucket, &name("key"), ("owner", cause), always).await.unwrap();
+        copy(&fixture, &bucket, original(late), Some(b"late")).await.unwrap();
+        assert_eq!(fixture.object(&bucket, "key").await.is_some(), is_current, "{late} {cause:?}");
+        assert_eq!(listed(&fixture, &bucket).await.len(), if is_current { 2 } else { 3 });
+    }
+}
+
 /// Objects of buckets without versioning keep their dates, and what a user writes here in the meantime stays.
 #[tokio::test]
 async fn a_bucket_without_versioning_takes_null_versions() {

@@ -283,11 +283,8 @@ impl Trash<'_> {
             return Ok(ClientChanges::default());
         };
         let is_later = |time: Timestamp| started < time && time <= self.store.clock.now();
-        let is_of_rule = |version: &records::Object| {
-            version.head.is_delete_marker && version.body.replication.as_ref().is_some_and(|it| it.is_local)
-        };
         let has_written =
-            latest.is_some_and(|it| is_later(it.record.head.modified) && !is_of_rule(&it.record));
+            latest.is_some_and(|it| is_later(it.record.head.modified) && !it.record.is_marker_of_rule());
         let (mut versions, mut after) =
             (Vec::new(), marks_entries.then(|| trash::entries_until(bucket, key, started)));
         while after.is_some() {
