@@ -359,7 +359,8 @@ impl<'a> KeyChange<'a> {
                 _ => (!is_rename).then_some(AuditedRemoval::Deleted(version)),
             });
         }
-        if removal == Removal::Deleted {
+        // The marker of a rule that a late copy displaces has no event, which would have the sequencer of that copy.
+        if removal == Removal::Deleted && !(record.is_marker_of_rule() && origin.original().is_some()) {
             store.late_writes().note_change(self.rows(), row);
             store.outbox().replicate_delete(self.rows(), key, origin, record)?;
             store.outbox().record_event(self.rows(), key, (ObjectChange::Removed, origin), record)?;

@@ -40,11 +40,16 @@ use crate::store::objects::object::PendingObject;
 /// and every later write would inherit it. Signatures allow the same difference.
 const DATE_LEAD_MAX: Duration = Duration::from_secs(15 * 60);
 
-/// Returns whether a lifecycle rule has written the latest version, a delete marker, after the version with this id.
+/// Name of the user metadata in which the delete marker of a lifecycle rule has the position of the version that has expired.
+const EXPIRED: &str = ":expired";
+
+/// Returns whether the latest version is a delete marker that a lifecycle rule has written after the version with this id, for an older one.
 fn hides_by_rule(latest: &Object, id: VersionId) -> bool {
+    let records::Object { head, body } = &latest.record;
+    let expired = || body.user_metadata.iter().find(|(name, _)| name == EXPIRED)?.1.parse::<u128>().ok();
     latest.record.is_marker_of_rule()
         && !id.is_null()
-        && latest.record.head.version.position() > id.position()
+        && expired().is_some_and(|expired| expired < id.position() && id.position() < head.version.position())
 }
 
 impl KeyChange<'_> {
@@ -70,7 +75,7 @@ impl KeyChange<'_> {
         }
         if let Some(original) = self.cause.origin().and_then(ChangeOrigin::original) {
             original.stamp(&mut version.object, self.key.versioning, self.store.clock.now())?;
-            return Ok(Box::pin(self.insert_copy(latest, version, original.is_import)).await?);
+            return Ok(Box::pin(self.insert_copy(latest, version)).await?);
         }
         // An append or a rename begins with the row of another version, whose copies are not those of the new one.
         version.object.body.replication = None;
@@ -104,6 +109,12 @@ impl KeyChange<'_> {
                     // No rule copies it, because rules of the lifecycle run on the other side, too.
                     let local = ObjectReplication { is_local: true, ..ObjectReplication::default() };
                     marker.object.body.replication = Some(Box::new(local));
+                    let expired = latest.as_ref().map(|it| it.record.head.version.position().to_string());
+                    marker
+                        .object
+                        .body
+                        .user_metadata
+                        .extend(expired.map(|position| (EXPIRED.to_owned(), position)));
                 }
                 AuthorRole::Writer.write(&mut marker.object, self.author().as_ref());
                 self.leave_id(&mut marker.object, latest.as_ref());
@@ -139,13 +150,12 @@ impl KeyChange<'_> {
         &mut self,
         latest: Option<Object>,
         version: &mut PendingObject,
-        is_import: bool,
     ) -> Result<(), Error> {
         let id = version.object.head.version;
-        let is_older = |expired: Object| expired.record.head.version.position() < id.position();
-        // Without the version that has expired, a replica can be one that its source has expired too. An import also copies markers.
+        // A later delete marker of the other server can have arrived already.
+        let is_older = |other: Object| other.record.head.version.position() < id.position();
         if latest.as_ref().is_some_and(|latest| hides_by_rule(latest, id))
-            && self.newest_noncurrent().await?.map_or(is_import, is_older)
+            && self.newest_noncurrent().await?.is_none_or(is_older)
         {
             return self.add_latest(latest, version, Provenance::Earlier, None).await;
         }

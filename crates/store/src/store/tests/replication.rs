@@ -203,6 +203,24 @@ async fn a_version_that_arrives_late_is_hidden_by_a_client_but_not_by_the_expiry
     }
 }
 
+#[tokio::test]
+async fn the_marker_of_a_rule_knows_the_expired_version_after_that_is_gone() {
+    let (fixture, key, rule) = (Fixture::new(1, 1), name("key"), &ChangeOrigin::Server);
+    let (bucket, objects) = (versioned(&fixture).await, fixture.store.objects());
+    copy(&fixture, &bucket, original(5), Some(b"first")).await.unwrap();
+    objects.delete_object(&bucket, &key, ("owner", rule), always).await.unwrap();
+    objects
+        .delete_object_version::<Infallible>(&bucket, &key, original(5).version, rule, |_| Ok(()))
+        .await
+        .unwrap();
+    for (number, is_current) in [(4, false), (5, false), (6, true)] {
+        copy(&fixture, &bucket, Original { is_import: true, ..original(number) }, Some(b"late"))
+            .await
+            .unwrap();
+        assert_eq!(fixture.object(&bucket, "key").await.is_some(), is_current, "{number}");
+    }
+}
+
 /// Objects of buckets without versioning keep their dates, and what a user writes here in the meantime stays.
 #[tokio::test]
 async fn a_bucket_without_versioning_takes_null_versions() {
