@@ -132,7 +132,7 @@ impl IamService {
             if self.export_digest(secret, account, user).await?.as_deref() == Some(exported) {
                 return Ok(Some(format!("this secret was deleted or replaced after the export; {remedy}")));
             }
-            if self.former_holder(Some(exported)).await?.is_some() {
+            if self.has_left_name(exported).await? {
                 return Ok(Some(format!(
                     "this secret belonged to {user}, who was deleted or renamed; {remedy}"
                 )));

@@ -1,12 +1,13 @@
 //! Keeps an export from applying the entry of a deleted or renamed user, group or role to the next one with that name.
 //!
 //! An export identifies each entity by a digest in the field `exported`. A row records the digest of an entity that has left its name,
-//! and another one that an entry has recreated it.
+//! and others the entities that an entry has created, also in another deployment.
 
 use super::Error;
 use super::IamService;
 use super::transaction::IamTransaction;
 use crate::store::RowKey;
+use crate::store::Transaction;
 use crate::store::identity_keys;
 use crate::store::records::Compromise;
 
@@ -33,34 +34,43 @@ impl IamService {
         format!("{:016x}", self.fingerprint_of_entity(id, name))
     }
 
-    fn recreation_row(&self, digest: u64, id: &str) -> RowKey {
+    /// Returns the row which records that the entry with a digest has created the entity with this unique id, or any if that is empty.
+    fn creation_row(&self, digest: u64, id: &str) -> RowKey {
         identity_keys::compromised_secret(
-            self.root.master_key.fingerprint(&format!("recreated {digest:016x} {id}")),
+            self.root.master_key.fingerprint(&format!("created {digest:016x} {id}")),
         )
     }
 
-    /// Returns the digest in a value of `exported`, if its entity was deleted or renamed since.
-    pub(super) async fn former_holder(&self, exported: Option<&str>) -> Result<Option<u64>, Error> {
-        let Some(digest) = exported.and_then(digest_in) else { return Ok(None) };
-        Ok(self.record::<Compromise>(&identity_keys::compromised_secret(digest)).await?.map(|_| digest))
+    async fn has_created(&self, digest: u64, id: &str) -> Result<bool, Error> {
+        Ok(self.record::<Compromise>(&self.creation_row(digest, id)).await?.is_some())
+    }
+
+    /// Returns whether the entity in a value of `exported` was deleted or renamed since.
+    pub(super) async fn has_left_name(&self, exported: &str) -> Result<bool, Error> {
+        let Some(digest) = digest_in(exported) else { return Ok(false) };
+        Ok(self.record::<Compromise>(&identity_keys::compromised_secret(digest)).await?.is_some())
     }
 
     /// Records that an entry has created the entity with this unique id, so that it applies to that from now on.
-    pub(crate) async fn record_recreation(&self, exported: Option<&str>, id: &str) -> Result<(), Error> {
-        let Some(digest) = self.former_holder(exported).await? else { return Ok(()) };
-        self.add_row(self.recreation_row(digest, id), &Compromise(self.clock.now())).await
+    pub(crate) async fn record_creation(&self, exported: Option<&str>, id: &str) -> Result<(), Error> {
+        let Some(digest) = exported.and_then(digest_in) else { return Ok(()) };
+        let (mut transaction, now) = (Transaction::new(), Compromise(self.clock.now()));
+        [id, ""].into_iter().for_each(|id| transaction.put(self.creation_row(digest, id), &now));
+        Ok(self.store.identities().commit(transaction).await.map(drop)?)
     }
 
-    /// Returns whether an entry is that of an earlier entity with the name of this one, which it has not recreated.
+    /// Returns whether an entry is that of an earlier entity with the name of this one, which it has not created.
     pub(crate) async fn is_of_predecessor(
         &self,
         exported: Option<&str>,
         id: &str,
         name: &str,
     ) -> Result<bool, Error> {
-        let Some(digest) = self.former_holder(exported).await? else { return Ok(false) };
+        let Some((exported, digest)) = exported.zip(exported.and_then(digest_in)) else { return Ok(false) };
         // An entity can get its former name back.
-        Ok(digest != self.fingerprint_of_entity(id, name)
-            && self.record::<Compromise>(&self.recreation_row(digest, id)).await?.is_none())
+        if digest == self.fingerprint_of_entity(id, name) || self.has_created(digest, id).await? {
+            return Ok(false);
+        }
+        Ok(self.has_left_name(exported).await? || self.has_created(digest, "").await?)
     }
 }

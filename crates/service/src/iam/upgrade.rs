@@ -123,7 +123,7 @@ impl IamService {
     }
 
     /// Writes a row unless it exists.
-    pub(super) async fn add_row(&self, key: RowKey, record: &impl Record) -> Result<(), Error> {
+    async fn add_row(&self, key: RowKey, record: &impl Record) -> Result<(), Error> {
         let mut transaction = Transaction::new();
         transaction.expect(Expect::Absent(key.clone()));
         transaction.put(key, record);

@@ -354,10 +354,15 @@ async fn an_exported_group_or_role_applies_only_to_itself_or_to_the_one_that_it_
         server.administer(create, parameters).await;
         let file = json!({ kind: server.exported().await[kind] });
         server.administer(delete, &parameters[..1]).await;
-        assert_eq!(server.apply(file.clone()).await.unwrap().len(), 1);
-        assert_eq!(server.apply(file.clone()).await.unwrap(), [""; 0]);
-        server.administer(delete, &parameters[..1]).await;
-        server.administer(create, parameters).await;
-        assert!(format!("{:?}", server.apply(file).await.unwrap_err()).contains("an earlier"), "{kind}");
+        for server in [server, Server::new()] {
+            assert_eq!(server.apply(file.clone()).await.unwrap().len(), 1);
+            assert_eq!(server.apply(file.clone()).await.unwrap(), [""; 0]);
+            server.administer(delete, &parameters[..1]).await;
+            server.administer(create, parameters).await;
+            assert!(
+                format!("{:?}", server.apply(file.clone()).await.unwrap_err()).contains("an earlier"),
+                "{kind}"
+            );
+        }
     }
 }
