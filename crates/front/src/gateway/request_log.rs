@@ -226,7 +226,11 @@ impl RequestLog {
             _ => None,
         };
         (entry.total, entry.turn_around) = (elapsed, self.turn_around);
-        pending.logs.add(&pending.entry.bucket, pending.entry.received, &pending.entry.to_string());
+        let (record, at) = (pending.entry.to_string(), pending.entry.received);
+        match self.bucket.as_ref().filter(|row| row.record.name == pending.entry.bucket) {
+            Some(source) => pending.logs.add_for(source, at, &record),
+            None => pending.logs.add(&pending.entry.bucket, at, &record),
+        }
     }
 
     /// Returns the id of the request.

@@ -117,9 +117,8 @@ impl AccessLogJob {
     async fn write_one(&self, log: &Taken) -> Result<(), Error> {
         let store = &self.writer.store;
         let Ok(name) = BucketName::new(log.bucket.as_str()) else { return Ok(()) };
-        let Some(source) = store.buckets().get(&name).await? else { return Ok(()) };
-        let source = &source.record;
-        // Logging may have been turned off since the request.
+        let source = if log.source().is_some() { log.source() } else { store.buckets().get(&name).await? };
+        let Some(source) = source.as_ref().map(|row| &row.record) else { return Ok(()) };
         let Some(BucketLogging(logging)) = source.configuration()? else { return Ok(()) };
         let Some(account) = self.writer.account(&source.owner).await? else { return Ok(()) };
         let mut unique = [0; 8];

@@ -160,3 +160,43 @@ async fn a_log_gets_no_grants_that_its_target_forbids() {
         assert_eq!((keys.len(), has_acl), (1, is_granted), "{grants:?} {has_block} {forbidden}");
     }
 }
+
+#[tokio::test]
+async fn a_log_goes_to_the_target_of_its_own_bucket_although_another_has_that_name_now() {
+    let fixture = Fixture::new(1, 1);
+    let (store, mut targets) = (&fixture.store, Vec::new());
+    for target in ["logs", "other"] {
+        let policy = BucketPolicy(POLICY.replace("SOURCE", "pics").replace("logs/", &format!("{target}/")));
+        let logging = Logging {
+            bucket: target.to_owned(),
+            prefix: "web/".to_owned(),
+            grants: Vec::new(),
+            format: None,
+        };
+        let of_main = async |name, change: &dyn Fn(&mut records::Bucket)| {
+            let (id, owner) = (store.new_bucket_id(), MAIN_CANONICAL_ID.to_owned());
+            let (created, region) = (Timestamp::default(), "us-east-1".to_owned());
+            let mut row = records::Bucket {
+                id,
+                name: String::from(name),
+                created,
+                owner,
+                region,
+                documents: Default::default(),
+            };
+            change(&mut row);
+            store.buckets().create(row, None).await.unwrap().unwrap();
+            store.buckets().get_by_name(name).await.unwrap().unwrap()
+        };
+        targets.push(of_main(target, &|row| row.configure(&policy)).await.record.id);
+        let source = of_main("pics", &|row| row.configure(&BucketLogging(logging.clone()))).await;
+        store.access_logs().add_for(&source, Timestamp::from_millis(1000), target);
+        store.buckets().delete(&BucketName::new("pics").unwrap()).await.unwrap();
+    }
+    let job = AccessLogJob::new(Arc::clone(store), Arc::new(SystemClock), Arc::new(seeded()), Duration::ZERO);
+    job.write(Timestamp::from_millis(2000)).await.unwrap();
+    for (target, line) in targets.into_iter().zip(["logs\n", "other\n"]) {
+        let logs = store.current_objects((target, ""), None, 10).await.unwrap();
+        assert_eq!(Vec::from_iter(logs.iter().map(|(_, log)| log.record.head.size)), [line.len() as u64]);
+    }
+}

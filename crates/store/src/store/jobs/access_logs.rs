@@ -7,7 +7,9 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
+use crate::base::BucketId;
 use crate::base::Timestamp;
+use crate::store::Bucket;
 
 /// Maximum size of all pending records, in bytes. It holds the records of about ten thousand requests a
 /// second until they are written. Further records are lost and counted.
@@ -28,13 +30,20 @@ pub struct AccessLogs {
 struct PendingLogs {
     bytes: usize,
     lost: u64,
-    /// Logs by bucket and day, because a log object contains the records of one day.
-    logs: BTreeMap<(String, u64), Log>,
+    logs: BTreeMap<LogKey, Log>,
+}
+
+/// Name of the bucket, id and revision of its row, and day. A log object has the records of one day, and a name can get another owner.
+type LogKey = (String, Option<(BucketId, u64)>, u64);
+
+fn log_key(bucket: String, source: Option<&Arc<Bucket>>, at: Timestamp) -> LogKey {
+    (bucket, source.map(|row| (row.record.id, row.revision)), at.as_millis() / DAY_MILLIS)
 }
 
 /// Records of one bucket and one day.
 #[derive(Debug, Default)]
 struct Log {
+    source: Option<Arc<Bucket>>,
     since: Timestamp,
     lines: String,
 }
@@ -43,6 +52,7 @@ struct Log {
 /// pending again.
 pub struct Taken {
     logs: Arc<AccessLogs>,
+    source: Option<Arc<Bucket>>,
     /// Name of the bucket that received the requests.
     pub bucket: String,
     /// Date of the oldest record.
@@ -54,15 +64,25 @@ pub struct Taken {
 impl AccessLogs {
     /// Adds the record of a request that was received at `at`.
     pub fn add(&self, bucket: &str, at: Timestamp, record: &str) {
+        self.add_record(bucket, None, at, record);
+    }
+
+    /// Adds a record that goes to the target which this row of its bucket names, whatever happens to the bucket meanwhile.
+    #[doc(hidden)]
+    pub fn add_for(&self, source: &Arc<Bucket>, at: Timestamp, record: &str) {
+        self.add_record(&source.record.name, Some(source), at, record);
+    }
+
+    fn add_record(&self, bucket: &str, source: Option<&Arc<Bucket>>, at: Timestamp, record: &str) {
         let mut pending = self.pending.lock();
         if pending.bytes + record.len() >= PENDING_BYTES_MAX {
             pending.lost += 1;
             return;
         }
         pending.bytes += record.len() + 1;
-        let log = pending.logs.entry((bucket.to_owned(), at.as_millis() / DAY_MILLIS)).or_default();
+        let log = pending.logs.entry(log_key(bucket.to_owned(), source, at)).or_default();
         if log.lines.is_empty() {
-            log.since = at;
+            (log.since, log.source) = (at, source.cloned());
         }
         log.lines.push_str(record);
         log.lines.push('\n');
@@ -75,7 +95,13 @@ impl AccessLogs {
         let key = pending.logs.iter().find(|(_, log)| is_due(log)).map(|(key, _)| key.clone())?;
         let log = pending.logs.remove(&key)?;
         pending.bytes -= log.lines.len();
-        Some(Taken { logs: Arc::clone(self), bucket: key.0, since: log.since, lines: log.lines })
+        Some(Taken {
+            logs: Arc::clone(self),
+            source: log.source,
+            bucket: key.0,
+            since: log.since,
+            lines: log.lines,
+        })
     }
 
     /// Returns the number of records that were lost since the last call.
@@ -85,6 +111,12 @@ impl AccessLogs {
 }
 
 impl Taken {
+    /// Returns the row that the bucket had at the time of the requests, if the records were added with it.
+    #[doc(hidden)]
+    pub fn source(&self) -> Option<Arc<Bucket>> {
+        self.source.clone()
+    }
+
     /// Drops the records, because they were written or can never be written.
     pub fn is_written(mut self) {
         self.lines.clear();
@@ -98,10 +130,10 @@ impl Drop for Taken {
         }
         let mut pending = self.logs.pending.lock();
         pending.bytes += self.lines.len();
-        let key = (std::mem::take(&mut self.bucket), self.since.as_millis() / DAY_MILLIS);
+        let key = log_key(std::mem::take(&mut self.bucket), self.source.as_ref(), self.since);
         let log = pending.logs.entry(key).or_default();
         log.lines.insert_str(0, &self.lines);
-        log.since = self.since;
+        (log.since, log.source) = (self.since, self.source.take());
     }
 }
 
