@@ -41,6 +41,9 @@ use crate::sys::timer;
 const IDLE_RULES: &str = "replication rules are not restored if their target was removed, or if versioning is suspended; run `holdall \
                           replication add` again";
 
+const ORPHANED: &str =
+    "the account of the bucket was deleted, so the main account gets it, without its policy, ACL and rules";
+
 /// Settings that a restore does not change in a bucket that exists: they cannot be taken back, or no client has made them.
 const NEVER_REPLACED: [&str; 9] = [
     records::BucketFiles::SUB_RESOURCE,
@@ -143,6 +146,9 @@ impl Restores<'_> {
                 target = with_settings(target, &past);
             }
         }
+        if creates.is_some() {
+            notes.extend(self.check_creation(&last, &target, into.is_none()).await?);
+        }
         let changed = differing_settings(&target, &past);
         if creates.is_none() && !changed.is_empty() {
             let effect = if *settings {
@@ -161,6 +167,40 @@ impl Restores<'_> {
         let (prefix, is_undo) = (prefix.clone(), self.is_undo(past.id, *to).await?);
         let scope = RestoreScope { source: past.id, target, prefix, to: *to, is_undo, started: None, rules };
         Ok(CheckedRestore { scope, creates, notes, past })
+    }
+
+    /// Checks a bucket that a restore creates, and returns a sentence that says who gets access to it. `last` is the last row of its source.
+    async fn check_creation(
+        self,
+        last: &records::Bucket,
+        new: &records::Bucket,
+        keeps_name: bool,
+    ) -> Result<Option<String>, RecoveryError> {
+        self.refuse_later_target(new).await?;
+        if self.store.metadata.get::<AccountName>(&identity::account_name(&new.owner)).await?.is_none() {
+            return Ok(Some(ORPHANED.to_owned()));
+        }
+        let changed = differing_settings(last, new).join(", ");
+        Ok((keeps_name && !changed.is_empty()).then(|| {
+            format!("these settings were changed or removed before the deletion, and return as they were then: {changed}")
+        }))
+    }
+
+    /// Refuses while a later bucket with the name has left a replication target. A restored bucket keeps its date of creation, so that
+    /// would pass for its own, with the credentials of another account.
+    async fn refuse_later_target(self, bucket: &records::Bucket) -> Result<(), RecoveryError> {
+        let deletions = self.store.trash().deleted_buckets(Some(&bucket.name)).await?;
+        let Some(deleted) = deletions.iter().rfind(|row| row.bucket.id == bucket.id).map(|row| row.at) else {
+            return Ok(());
+        };
+        let targets = self.store.job_state().replication_targets().await?;
+        match targets.iter().any(|row| row.record.belongs_to(bucket) && row.record.added > deleted) {
+            true => refuse(
+                "a later bucket of this name has left a replication target; run `holdall job start replication`, which removes \
+                 it, and try again",
+            ),
+            false => Ok(()),
+        }
     }
 
     /// Removes the replication rules from earlier settings that would copy nothing in this bucket. Returns whether there were any.
@@ -285,7 +325,7 @@ impl Restores<'_> {
         new
     }
 
-    /// Creates a bucket from an earlier row. If its account is gone, the main account gets it.
+    /// Creates a bucket from an earlier row. If its account is gone, the main account gets it, without the settings that give rights or send data.
     pub(in crate::recovery) async fn create_bucket(
         self,
         mut bucket: records::Bucket,
@@ -293,7 +333,10 @@ impl Restores<'_> {
     ) -> Result<(), RecoveryError> {
         let account = self.store.metadata.get::<AccountName>(&identity::account_name(&bucket.owner)).await?;
         if account.is_none() {
+            tracing::warn!(bucket = bucket.name, "{ORPHANED}");
             MAIN_CANONICAL_ID.clone_into(&mut bucket.owner);
+            let goes = |name: &str| !FOR_NEW_NAME.contains(&name) && !NEVER_REPLACED.contains(&name);
+            bucket.replace_documents(&records::Documents::default(), goes);
         }
         bucket.forget::<BucketListeners>();
         if self.store.metadata.usage(bucket.id).await?.is_none() {

@@ -12,9 +12,12 @@ use crate::base::Timestamp;
 use crate::base::VersionId;
 use crate::meta::records::BucketLifecycle;
 use crate::meta::records::BucketObjectLock;
+use crate::meta::records::BucketPolicy;
 use crate::meta::records::BucketPublicAccess;
 use crate::meta::records::BucketVersioning;
+use crate::meta::records::ReplicationTarget;
 use crate::meta::records::RestoreTask;
+use crate::meta::records::TargetKind;
 use crate::recovery::Recovery as _;
 use crate::s3::acl::Grant;
 use crate::s3::acl::Grantee;
@@ -241,6 +244,27 @@ async fn a_deleted_bucket_returns_without_its_open_uploads() {
     restore(&fixture, to).await;
     fixture.reclaim_all().await;
     assert!(fixture.files().is_empty());
+}
+
+#[tokio::test]
+async fn the_bucket_of_a_deleted_account_returns_without_its_policy_and_without_the_target_of_a_namesake() {
+    let (fixture, bucket) = with_trash(DAY).await;
+    let (store, bucket_name) = (&fixture.store, BucketName::new("bucket").unwrap());
+    fixture.configure(&bucket, |row| row.configure(&BucketPolicy("{}".to_owned()))).await;
+    let to = moment(&fixture).await;
+    store.buckets().delete(&bucket_name).await.unwrap();
+    let [id, endpoint, remote_bucket, region, access_key] = ["other"; 5].map(str::to_owned);
+    let (bucket, secret, kind, added) =
+        ("bucket".to_owned(), Vec::new(), TargetKind::Other, moment(&fixture).await);
+    let target =
+        ReplicationTarget { id, bucket, endpoint, remote_bucket, region, access_key, secret, kind, added };
+    store.job_state().put_replication_target(&target).await.unwrap();
+    let refusal = store.start_restore(bucket_name.clone(), to).await.unwrap_err();
+    assert!(refusal.to_string().contains("has left a replication target"), "{refusal}");
+    store.job_state().forget_replication_target(&target).await.unwrap();
+    restore(&fixture, to).await;
+    let restored = store.buckets().get(&bucket_name).await.unwrap().unwrap();
+    assert!(restored.record.configuration::<BucketPolicy>().unwrap().is_none());
 }
 
 #[tokio::test]

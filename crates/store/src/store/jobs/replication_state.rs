@@ -191,9 +191,7 @@ impl JobState<'_> {
         bucket: &records::Bucket,
     ) -> Result<Option<(String, Timestamp)>, Error> {
         let targets = self.replication_targets().await?.into_iter().map(|row| row.record);
-        // An older target belongs to a deleted bucket with the same name.
-        for target in targets.filter(|target| target.bucket == bucket.name && bucket.created <= target.added)
-        {
+        for target in targets.filter(|target| target.belongs_to(bucket)) {
             for queue in [target.arn(), refused_queue(&target.arn())] {
                 let rows = self.events_for(&queue, None, SEARCHED_MAX + 1).await?;
                 let has_deletion = rows.len() > SEARCHED_MAX
