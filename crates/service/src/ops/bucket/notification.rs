@@ -2,10 +2,10 @@
 //! (<https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetBucketNotificationConfiguration.html>,
 //! <https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketNotificationConfiguration.html>).
 
+use crate::base::AccountId;
 use crate::config::EventTarget;
 use crate::ops::Error;
 use crate::ops::OperationContext;
-use crate::ops::Service;
 use crate::s3::name::BucketName;
 use crate::s3::notification::LOCAL_TARGET;
 use crate::s3::notification::NotificationRule;
@@ -21,7 +21,8 @@ pub async fn get(call: &OperationContext<'_>, bucket: &BucketName) -> Result<Not
 }
 
 /// Checks that the targets of this deployment exist that the rules name.
-async fn check_targets(service: &Service, notifications: &Notifications) -> Result<(), Error> {
+async fn check_targets(call: &OperationContext<'_>, notifications: &Notifications) -> Result<(), Error> {
+    let service = call.service;
     let local = || notifications.rules.iter().filter(|rule| rule.arn.starts_with(LOCAL_TARGET));
     let is_in = |arns: &[String], rule: &NotificationRule| arns.iter().any(|arn| *arn == rule.target());
     let mut known = service.event_target_arns();
@@ -32,10 +33,13 @@ async fn check_targets(service: &Service, notifications: &Notifications) -> Resu
     known.extend(added.iter().flatten().flat_map(EventTarget::arns));
     let Some(rule) = local().find(|rule| !is_in(&known, rule)) else { return Ok(()) };
     let targets = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
+    // The names of targets can be those of other tenants.
+    let is_of_main = call.authorized.caller().is_some_and(|caller| caller.account == AccountId::MAIN);
+    let hint = if is_of_main { format!(" This server has these targets: {targets}") } else { String::new() };
     Err(Error::invalid_argument(
         rule.receiver.elements().1,
         &rule.arn,
-        format!("A specified destination ARN does not exist. This server has these targets: {targets}"),
+        format!("A specified destination ARN does not exist.{hint}"),
     ))
 }
 
@@ -45,7 +49,7 @@ pub async fn put(
     bucket: &BucketName,
     mut notifications: Notifications,
 ) -> Result<(), Error> {
-    check_targets(call.service, &notifications).await?;
+    check_targets(call, &notifications).await?;
     for rule in notifications.rules.iter_mut().filter(|rule| rule.id.is_empty()) {
         let mut id = [0; 16];
         call.service.entropy.fill(&mut id);
