@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::refuse;
+use crate::base::AccountId;
 use crate::base::MAIN_CANONICAL_ID;
 use crate::base::Timestamp;
 use crate::meta::keys::identity;
@@ -41,8 +42,7 @@ use crate::sys::timer;
 const IDLE_RULES: &str = "replication rules are not restored if their target was removed, or if versioning is suspended; run `holdall \
                           replication add` again";
 
-const ORPHANED: &str =
-    "the account of the bucket was deleted, so the main account gets it, without its policy, ACL and rules";
+const ORPHANED: &str = "the account of the bucket was deleted, so the main account gets it, without its policy and rules, and with ACLs disabled";
 
 /// Settings that a restore does not change in a bucket that exists: they cannot be taken back, or no client has made them.
 const NEVER_REPLACED: [&str; 9] = [
@@ -90,6 +90,14 @@ pub struct CheckedRestore {
     pub notes: Vec<String>,
     /// The source with the settings of that time.
     past: records::Bucket,
+}
+
+/// The account that an earlier row of a bucket names.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum FormerOwner {
+    Main,
+    Additional(AccountId),
+    Deleted,
 }
 
 /// The bucket that had a name at a time.
@@ -177,7 +185,7 @@ impl Restores<'_> {
         keeps_name: bool,
     ) -> Result<Option<String>, RecoveryError> {
         self.refuse_later_target(new).await?;
-        if self.store.metadata.get::<AccountName>(&identity::account_name(&new.owner)).await?.is_none() {
+        if self.owner_of(new).await? == FormerOwner::Deleted {
             return Ok(Some(ORPHANED.to_owned()));
         }
         let changed = differing_settings(last, new).join(", ");
@@ -325,24 +333,37 @@ impl Restores<'_> {
         new
     }
 
+    async fn owner_of(self, bucket: &records::Bucket) -> Result<FormerOwner, Error> {
+        // The main account has no row.
+        if bucket.owner == MAIN_CANONICAL_ID {
+            return Ok(FormerOwner::Main);
+        }
+        let row = self.store.metadata.get::<AccountName>(&identity::account_name(&bucket.owner)).await?;
+        Ok(row.map_or(FormerOwner::Deleted, |row| FormerOwner::Additional(row.record.account)))
+    }
+
     /// Creates a bucket from an earlier row. If its account is gone, the main account gets it, without the settings that give rights or send data.
     pub(in crate::recovery) async fn create_bucket(
         self,
         mut bucket: records::Bucket,
         quota: Quota,
     ) -> Result<(), RecoveryError> {
-        let account = self.store.metadata.get::<AccountName>(&identity::account_name(&bucket.owner)).await?;
-        if account.is_none() {
+        let owner = self.owner_of(&bucket).await?;
+        if owner == FormerOwner::Deleted {
             tracing::warn!(bucket = bucket.name, "{ORPHANED}");
             MAIN_CANONICAL_ID.clone_into(&mut bucket.owner);
             let goes = |name: &str| !FOR_NEW_NAME.contains(&name) && !NEVER_REPLACED.contains(&name);
             bucket.replace_documents(&records::Documents::default(), goes);
+            // This disables the ACLs of its objects, and gives those to the new owner.
+            bucket.forget::<BucketOwnership>();
         }
         bucket.forget::<BucketListeners>();
         if self.store.metadata.usage(bucket.id).await?.is_none() {
             self.store.uploads().forget_all(bucket.id).await?;
         }
-        let (name, account) = (bucket.name.clone(), account.map(|row| identity::account(row.record.account)));
+        let name = bucket.name.clone();
+        let account =
+            if let FormerOwner::Additional(id) = owner { Some(identity::account(id)) } else { None };
         let row = Bucket { revision: 0, record: bucket.clone() };
         if self.store.buckets().create(bucket, account.as_ref()).await?.is_err() {
             return refuse(format!("a bucket {name} was created meanwhile"));

@@ -247,7 +247,8 @@ async fn a_deleted_bucket_returns_without_its_open_uploads() {
 }
 
 #[tokio::test]
-async fn the_bucket_of_a_deleted_account_returns_without_its_policy_and_without_the_target_of_a_namesake() {
+async fn a_bucket_returns_with_its_policy_unless_its_account_is_gone_and_never_with_the_target_of_a_namesake()
+{
     let (fixture, bucket) = with_trash(DAY).await;
     let (store, bucket_name) = (&fixture.store, BucketName::new("bucket").unwrap());
     fixture.configure(&bucket, |row| row.configure(&BucketPolicy("{}".to_owned()))).await;
@@ -265,6 +266,13 @@ async fn the_bucket_of_a_deleted_account_returns_without_its_policy_and_without_
     restore(&fixture, to).await;
     let restored = store.buckets().get(&bucket_name).await.unwrap().unwrap();
     assert!(restored.record.configuration::<BucketPolicy>().unwrap().is_none());
+
+    // The main account has it now.
+    let before = fixture.configure(&restored, |row| row.configure(&BucketPolicy("{}".to_owned()))).await;
+    let to = moment(&fixture).await;
+    store.buckets().delete(&bucket_name).await.unwrap();
+    restore(&fixture, to).await;
+    assert_eq!(store.buckets().get(&bucket_name).await.unwrap().unwrap().record, before.record);
 }
 
 #[tokio::test]
