@@ -18,6 +18,7 @@ use super::worker::StepFuture;
 use crate::base::Timestamp;
 use crate::config::LiveSetting;
 use crate::meta::records::BucketLogging;
+use crate::meta::records::Configuration as _;
 use crate::s3::acl::GranteeGroup;
 use crate::s3::logging::LogKeySource;
 use crate::s3::name::BucketName;
@@ -117,8 +118,13 @@ impl AccessLogJob {
     async fn write_one(&self, log: &Taken) -> Result<(), Error> {
         let store = &self.writer.store;
         let Ok(name) = BucketName::new(log.bucket.as_str()) else { return Ok(()) };
-        let source = if log.source().is_some() { log.source() } else { store.buckets().get(&name).await? };
-        let Some(source) = source.as_ref().map(|row| &row.record) else { return Ok(()) };
+        let (saved, live) = (log.source(), store.buckets().get(&name).await?);
+        let live = live.filter(|live| {
+            saved.as_ref().is_none_or(|saved| saved.record.id == live.record.id)
+                && live.record.documents.contains_key(BucketLogging::SUB_RESOURCE)
+        });
+        // If the bucket is no longer logged, its last records go to its former target, without grants that may have been withdrawn.
+        let Some(source) = live.as_ref().or(saved.as_ref()).map(|row| &row.record) else { return Ok(()) };
         let Some(BucketLogging(logging)) = source.configuration()? else { return Ok(()) };
         let Some(account) = self.writer.account(&source.owner).await? else { return Ok(()) };
         let mut unique = [0; 8];
@@ -130,11 +136,19 @@ impl AccessLogJob {
             target: &logging.bucket,
             account: None,
             key: &logging.key(&from, self.writer.clock.now(), &unique),
-            grants: &logging.grants,
+            grants: if live.is_some() { &logging.grants } else { &[] },
             content_type: "text/plain",
             body: log.lines.clone().into(),
         };
         match self.writer.write_report(report).await? {
+            // The status is about the bucket that is logged under this name now.
+            outcome if live.is_none() => {
+                if let ReportOutcome::Refused(reason) = outcome {
+                    let refusal = self.writer.describe_refusal(&source.name, &logging.bucket, reason);
+                    tracing::warn!(bucket = source.name, target = logging.bucket, "{refusal}");
+                }
+                None
+            }
             ReportOutcome::Written => self.refusals.lock().remove(&name),
             ReportOutcome::WrittenWithoutGrants => {
                 let refusal = format!(

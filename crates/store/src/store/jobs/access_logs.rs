@@ -33,11 +33,11 @@ struct PendingLogs {
     logs: BTreeMap<LogKey, Log>,
 }
 
-/// Name of the bucket, id and revision of its row, and day. A log object has the records of one day, and a name can get another owner.
-type LogKey = (String, Option<(BucketId, u64)>, u64);
+/// Name of the bucket, its id, and day. A log object has the records of one day, and a name can get another owner.
+type LogKey = (String, Option<BucketId>, u64);
 
 fn log_key(bucket: String, source: Option<&Arc<Bucket>>, at: Timestamp) -> LogKey {
-    (bucket, source.map(|row| (row.record.id, row.revision)), at.as_millis() / DAY_MILLIS)
+    (bucket, source.map(|row| row.record.id), at.as_millis() / DAY_MILLIS)
 }
 
 /// Records of one bucket and one day.
@@ -67,7 +67,7 @@ impl AccessLogs {
         self.add_record(bucket, None, at, record);
     }
 
-    /// Adds a record that goes to the target which this row of its bucket names, whatever happens to the bucket meanwhile.
+    /// Adds a record with the row of its bucket, which may be deleted, or no longer be logged, when the record is written.
     #[doc(hidden)]
     pub fn add_for(&self, source: &Arc<Bucket>, at: Timestamp, record: &str) {
         self.add_record(&source.record.name, Some(source), at, record);
@@ -82,8 +82,9 @@ impl AccessLogs {
         pending.bytes += record.len() + 1;
         let log = pending.logs.entry(log_key(bucket.to_owned(), source, at)).or_default();
         if log.lines.is_empty() {
-            (log.since, log.source) = (at, source.cloned());
+            log.since = at;
         }
+        log.source = source.cloned();
         log.lines.push_str(record);
         log.lines.push('\n');
     }
@@ -111,7 +112,7 @@ impl AccessLogs {
 }
 
 impl Taken {
-    /// Returns the row that the bucket had at the time of the requests, if the records were added with it.
+    /// Returns the row that the bucket had at the time of the last request, if the records were added with it.
     #[doc(hidden)]
     pub fn source(&self) -> Option<Arc<Bucket>> {
         self.source.clone()
@@ -133,7 +134,7 @@ impl Drop for Taken {
         let key = log_key(std::mem::take(&mut self.bucket), self.source.as_ref(), self.since);
         let log = pending.logs.entry(key).or_default();
         log.lines.insert_str(0, &self.lines);
-        (log.since, log.source) = (self.since, self.source.take());
+        (log.since, log.source) = (self.since, log.source.take().or(self.source.take()));
     }
 }
 
