@@ -1,7 +1,7 @@
 //! Keeps an export from applying the entry of a deleted or renamed user, group or role to the next one with that name.
 //!
 //! An export identifies each entity by a digest in the field `exported`. A row records the digest of an entity that has left its name,
-//! and others the entities that an entry has created, also in another deployment.
+//! and another one the entity that an entry has created, also in another deployment.
 
 use super::Error;
 use super::IamService;
@@ -10,10 +10,15 @@ use crate::store::RowKey;
 use crate::store::Transaction;
 use crate::store::identity_keys;
 use crate::store::records::Compromise;
+use crate::store::records::ImportOrigin;
 
 /// Returns the digest of the entity in a value of `exported`. That of a secret can follow it.
 fn digest_in(exported: &str) -> Option<u64> {
     u64::from_str_radix(exported.split('-').next()?, 16).ok()
+}
+
+fn creation_row(digest: u64) -> RowKey {
+    identity_keys::import_origin("setup-entity", &format!("{digest:016x}"))
 }
 
 /// Records that the entity with this unique id is deleted or renamed.
@@ -34,15 +39,9 @@ impl IamService {
         format!("{:016x}", self.fingerprint_of_entity(id, name))
     }
 
-    /// Returns the row which records that the entry with a digest has created the entity with this unique id, or any if that is empty.
-    fn creation_row(&self, digest: u64, id: &str) -> RowKey {
-        identity_keys::compromised_secret(
-            self.root.master_key.fingerprint(&format!("created {digest:016x} {id}")),
-        )
-    }
-
-    async fn has_created(&self, digest: u64, id: &str) -> Result<bool, Error> {
-        Ok(self.record::<Compromise>(&self.creation_row(digest, id)).await?.is_some())
+    /// Returns the unique id of the last entity that the entry with a digest has created.
+    async fn created_by(&self, digest: u64) -> Result<Option<String>, Error> {
+        Ok(self.record::<ImportOrigin>(&creation_row(digest)).await?.map(|origin| origin.id))
     }
 
     /// Returns whether the entity in a value of `exported` was deleted or renamed since.
@@ -54,8 +53,13 @@ impl IamService {
     /// Records that an entry has created the entity with this unique id, so that it applies to that from now on.
     pub(crate) async fn record_creation(&self, exported: Option<&str>, id: &str) -> Result<(), Error> {
         let Some(digest) = exported.and_then(digest_in) else { return Ok(()) };
-        let (mut transaction, now) = (Transaction::new(), Compromise(self.clock.now()));
-        [id, ""].into_iter().for_each(|id| transaction.put(self.creation_row(digest, id), &now));
+        let mut transaction = Transaction::new();
+        let [source, entry, state] = Default::default();
+        transaction.put(creation_row(digest), &ImportOrigin { id: id.to_owned(), source, entry, state });
+        if self.created_by(digest).await?.is_some() {
+            // The entity that it created before has left its name, and its secrets must not return.
+            transaction.put(identity_keys::compromised_secret(digest), &Compromise(self.clock.now()));
+        }
         Ok(self.store.identities().commit(transaction).await.map(drop)?)
     }
 
@@ -68,9 +72,10 @@ impl IamService {
     ) -> Result<bool, Error> {
         let Some((exported, digest)) = exported.zip(exported.and_then(digest_in)) else { return Ok(false) };
         // An entity can get its former name back.
-        if digest == self.fingerprint_of_entity(id, name) || self.has_created(digest, id).await? {
-            return Ok(false);
+        match self.created_by(digest).await? {
+            _ if digest == self.fingerprint_of_entity(id, name) => Ok(false),
+            Some(created) => Ok(created != id),
+            None => self.has_left_name(exported).await,
         }
-        Ok(self.has_left_name(exported).await? || self.has_created(digest, "").await?)
     }
 }

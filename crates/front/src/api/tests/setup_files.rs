@@ -323,6 +323,9 @@ async fn an_export_restores_a_deleted_password_only_on_request_or_in_another_dep
         assert!(server.password_session("Ann", PASSWORD).await.is_none(), "{change}");
         other.apply(file.clone()).await.unwrap();
         assert!(other.password_session("Ann", PASSWORD).await.is_some(), "{change}");
+        other.remove_person("ann").await;
+        assert!(other.apply(file.clone()).await.unwrap().iter().any(is_refusal), "{change}");
+        assert!(other.password_session("Ann", PASSWORD).await.is_none(), "{change}");
         file["user"][0]["exported"] = Value::Null;
         server.apply(file).await.unwrap();
         assert!(server.password_session("Ann", PASSWORD).await.is_some(), "{change}");
