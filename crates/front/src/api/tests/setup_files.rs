@@ -369,3 +369,19 @@ async fn an_exported_group_or_role_applies_only_to_itself_or_to_the_one_that_it_
         }
     }
 }
+
+#[actix_rt::test]
+async fn a_copied_entry_of_another_deployment_is_bound_to_the_group_that_it_meets() {
+    let (source, server, ops) = (Server::new(), Server::new(), [("GroupName", "ops")]);
+    source.administer("CreateGroup", &ops).await;
+    server.administer("CreateGroup", &ops).await;
+    let entry = source.exported().await["group"][0].clone();
+    let mut file = json!({ "group": [entry, entry] });
+    file["group"][1]["name"] = "copy".into();
+    for changes in [1, 0] {
+        assert_eq!(server.apply(file.clone()).await.unwrap().len(), changes);
+    }
+    server.administer("DeleteGroup", &ops).await;
+    server.administer("CreateGroup", &ops).await;
+    assert!(format!("{:?}", server.apply(file).await.unwrap_err()).contains("an earlier group"));
+}

@@ -165,7 +165,7 @@ impl SetupRun<'_> {
             None => {
                 let new = user::CreateUserInput::named(name.clone());
                 let created = user::create(&self.call("iam:CreateUser", account)?, &new).await?;
-                self.service.iam().record_creation(wanted.exported.as_deref(), &created.id).await?;
+                self.service.iam().bind_entry(wanted, &created.id).await?;
                 self.add_change("user", name, "created without credentials and permissions");
             }
         }
@@ -248,7 +248,7 @@ impl SetupRun<'_> {
     /// Refuses the exported entry of an entity that was deleted or renamed, if another one has its name.
     async fn refuse_successor(&self, kind: &str, id: &str, wanted: &EntityEntry) -> Result<(), Error> {
         let name = &wanted.name;
-        if !self.service.iam().is_of_predecessor(wanted.exported.as_deref(), id, name).await? {
+        if self.service.iam().accepts_entry(wanted, id).await? {
             return Ok(());
         }
         let message = format!(
@@ -261,7 +261,7 @@ impl SetupRun<'_> {
     /// Reports an entity that an entry has created.
     async fn add_creation(&mut self, kind: &str, id: &str, wanted: &EntityEntry) -> Result<(), Error> {
         self.add_change(kind, &wanted.name, "created");
-        self.service.iam().record_creation(wanted.exported.as_deref(), id).await
+        self.service.iam().bind_entry(wanted, id).await
     }
 
     /// Refuses an entry that names another home than the user has. Its policies would open that one, and close the user's own.
