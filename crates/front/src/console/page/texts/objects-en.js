@@ -46,7 +46,7 @@ export default {
     restoreExpiring: ({ expiring }) => `Restored files that a lifecycle rule can delete again within a day: ${format(expiring)}.`,
     restoreDamaged: ({ damaged }) => `Restored files that cannot be read, because their content is lost: ${format(damaged)}.`,
     restoring: 'The restore has begun. It continues if you close the page.',
-    notRestored: 'Not everything was restored. Administration, Trash says why.',
+    notRestored: 'Not everything was restored. Protection, Trash says why.',
   },
   editor: {
     text: 'Text of the file',

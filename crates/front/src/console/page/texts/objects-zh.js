@@ -46,7 +46,7 @@ export default {
     restoreExpiring: ({ expiring }) => `${format(expiring)} 个恢复的文件可能在一天内被生命周期规则再次删除。`,
     restoreDamaged: ({ damaged }) => `${format(damaged)} 个恢复的文件因内容丢失而无法读取。`,
     restoring: '已开始恢复。关闭页面后仍会继续。',
-    notRestored: '部分文件未能恢复。原因见“管理”中的“回收站”。',
+    notRestored: '部分文件未能恢复。原因见“数据保护”中的“回收站”。',
   },
   editor: {
     text: '文件内容',
