@@ -270,12 +270,16 @@ def later_tokens(company: Company) -> None:
 @check("an older token gives its policies to its session, but not to access keys")
 def older_tokens(company: Company) -> None:
     site = company.site
-    older = company.provider.token(sub="pat", policy="red", iat=int(time.time()) - 60)
-    key = site.new_key(assume(site, older))
-    assume(site, company.provider.token(sub="pat", policy="blue"))
-    equal([site.writable(keys, "red", "blue") for keys in (assume(site, older), key)], [["red"], ["blue"]])
-    assume(site, company.provider.token(sub="pat", policy="blue", preferred_username="new", iat=int(time.time()) + 2))
-    assume(site, company.provider.token(sub="pat", policy="blue", preferred_username="old", iat=int(time.time())))
+    now = int(time.time())
+
+    def sign_in(age: int, policies: str, name: str = "pat") -> Keys:
+        return assume(site, company.provider.token(sub="pat", policy=policies, preferred_username=name, iat=now - age))
+
+    key = site.new_key(sign_in(40, "red"))
+    sign_in(30, "blue")
+    equal([site.writable(keys, "red", "blue") for keys in (sign_in(40, "red"), key)], [["red"], ["blue"]])
+    sign_in(10, "blue", "new")
+    sign_in(20, "blue", "old")
     equal(site.writable(key, "home/old", "home/new"), ["home/new"], "with other claims")
 
 
