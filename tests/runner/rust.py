@@ -59,9 +59,9 @@ class Test:
     def needs_own_session(self) -> bool:
         """Returns whether the test must not queue behind the threads of all others; Linux shares the processors between sessions.
 
-        The simulator moves its clock only while none of its threads is runnable, and with a database each move has many round trips.
+        The simulator moves its clock only while none of its threads is runnable, and its polling costs more CPU time the longer they queue.
         """
-        return self.name.startswith("simulator: ") and bool(self.variables())
+        return self.name.startswith("simulator: ")
 
     def variables(self) -> list[str]:
         """Returns the variables that the test needs."""
